@@ -7,6 +7,7 @@ use crate::cli::daemon_listeners::StatusPageListeners;
 use crate::cli::notifications::Notifications;
 use dynflare_cli_common::event_logger::EventLogger;
 use dynflare_config::Settings;
+use dynflare_core::Timestamp;
 use dynflare_core::saved_state::SavedState;
 use dynflare_daemon::trigger::{Trigger, TriggerSender, TriggerWatchers, WatchTargets};
 use dynflare_daemon::{DaemonHost, RoundEvent};
@@ -119,7 +120,7 @@ impl DaemonHost for DaemonParts {
         }
     }
 
-    fn next_report(&self) -> Option<u64> {
+    fn next_report(&self) -> Option<Timestamp> {
         self.notifications.next_report()
     }
 

@@ -10,6 +10,7 @@ use dynflare_cli_common::state_dirs::StateDirs;
 use dynflare_cli_common::status;
 use dynflare_cli_common::table::table;
 use dynflare_config::{RecordSelector, Settings};
+use dynflare_core::Timestamp;
 use dynflare_messages::problem::Problem;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_messages::shell::ADMINISTRATOR;
@@ -43,7 +44,7 @@ pub struct Args {
 pub(super) async fn run(arguments: &Args, settings: &Settings, output: &Output) -> Exit {
     let since = match &arguments.since {
         Some(text) => TimeFormatter::local().parse_past(text, dynflare_engine::now()),
-        None => Ok(0),
+        None => Ok(Timestamp::EPOCH),
     };
     let since = match since {
         Ok(since) => since,
@@ -121,14 +122,14 @@ fn newest_folder(folders: &StateDirs) -> Option<&Path> {
     Some(newest)
 }
 
-fn last_event_time(folder: &Path) -> io::Result<Option<u64>> {
+fn last_event_time(folder: &Path) -> io::Result<Option<Timestamp>> {
     let mut last = None;
     history::read_each(folder, |event| last = Some(event.at))?;
     Ok(last)
 }
 
 struct Filter {
-    since: u64,
+    since: Timestamp,
     selectors: Vec<RecordSelector>,
 }
 
@@ -226,7 +227,7 @@ impl EventPrinter<'_> {
         }
     }
 
-    fn print_line(&mut self, at: u64, sentence: &str) {
+    fn print_line(&mut self, at: Timestamp, sentence: &str) {
         let sentence = self.output.cleaner.clean(sentence);
         if self.output.detail.is_brief() {
             self.rows.push(vec![self.formatter.format_minute(at), sentence]);

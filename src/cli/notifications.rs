@@ -2,6 +2,7 @@
 //! reached.
 
 use dynflare_config::Settings;
+use dynflare_core::Timestamp;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::saved_state::{SavedState, UnlistedState};
 use dynflare_messages::clean::Cleaner;
@@ -39,10 +40,10 @@ pub(super) struct Notifications {
     losses: MessageLosses,
     /// The names of the configured targets.
     targets: BTreeSet<String>,
-    /// The time of the daemon's last status, in seconds since 1970-01-01 UTC.
-    reported_at: u64,
+    /// The time of the daemon's last status.
+    reported_at: Timestamp,
     /// When monitors get a failure according to that status.
-    failure_ping_at: Option<u64>,
+    failure_ping_at: Option<Timestamp>,
     /// Whether monitors get nothing from this run.
     omits_pings: bool,
 }
@@ -66,7 +67,7 @@ impl Notifications {
             reported: BTreeSet::new(),
             losses,
             targets,
-            reported_at: 0,
+            reported_at: Timestamp::EPOCH,
             failure_ping_at: None,
             omits_pings: false,
         }
@@ -158,8 +159,8 @@ impl Notifications {
         }
     }
 
-    /// When [`Self::round_ended`] has something to do, in seconds since 1970-01-01 UTC.
-    pub(super) fn next_report(&self) -> Option<u64> {
+    /// When [`Self::round_ended`] has something to do.
+    pub(super) fn next_report(&self) -> Option<Timestamp> {
         let ping = self.failure_ping_at.filter(|at| *at > self.reported_at);
         ping.into_iter().chain(self.losses.next_alarm(self.reported_at)).min()
     }

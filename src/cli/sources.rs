@@ -6,6 +6,7 @@ use dynflare_cli_common::options::OutputFormat;
 use dynflare_cli_common::output::Output;
 use dynflare_cli_common::table::{table, wrap_text_to_terminal};
 use dynflare_config::Settings;
+use dynflare_core::Timestamp;
 use dynflare_core::address::Family;
 use dynflare_core::quorum::VotingRight;
 use dynflare_core::quorum::breaker::SourceBreakers;
@@ -38,7 +39,7 @@ fn other_sources(settings: &Settings) -> impl Iterator<Item = &'static BuiltInSo
     SOURCES.iter().filter(|row| !settings.pool.value.iter().any(|source| source.id == row.id))
 }
 
-fn print_json(settings: &Settings, breakers: &SourceBreakers, now: u64, output: &Output) {
+fn print_json(settings: &Settings, breakers: &SourceBreakers, now: Timestamp, output: &Output) {
     let with_memory = |source: &Source| {
         let breaker_value = |family| breakers::value(family, &breakers.of(&source.id, family), now);
         let mut object = value(source);
@@ -58,7 +59,7 @@ fn print_json(settings: &Settings, breakers: &SourceBreakers, now: u64, output: 
     }));
 }
 
-fn print_text(settings: &Settings, breakers: &SourceBreakers, now: u64, output: &Output) {
+fn print_text(settings: &Settings, breakers: &SourceBreakers, now: Timestamp, output: &Output) {
     let introduction = match settings.rules.panel_size() {
         1 => "Dynflare asks one of these sources for your IP address".to_owned(),
         _ if settings.has_wide_vote() => format!(
@@ -103,7 +104,7 @@ fn families(source: &Source) -> impl Iterator<Item = Family> {
 }
 
 /// One row for each address family. Cells that are the same for both are only in the first row.
-fn rows(source: &Source, breakers: &SourceBreakers, now: u64) -> Vec<Vec<String>> {
+fn rows(source: &Source, breakers: &SourceBreakers, now: Timestamp) -> Vec<Vec<String>> {
     let built_in = BuiltInSource::find(&source.id);
     let votes = if source.vote == VotingRight::Full { "yes" } else { "no" };
     let mut common = vec![

@@ -7,6 +7,7 @@ mod providers;
 use crate::fake::{Fake, Reply};
 use crate::overload::is_typical;
 use crate::running_fake::{NAME, ZONE, key, name};
+use dynflare_core::Timestamp;
 use dynflare_core::address::DetectedAddress;
 use dynflare_core::decision::safety::SafetyLimits;
 use dynflare_core::desired::record_policy::{CleanupPolicy, FamilyRequirement, RecordPolicy};
@@ -38,7 +39,7 @@ use tokio::sync::Notify;
 
 const OLD: &str = "192.0.2.1";
 const NEW: &str = "192.0.2.2";
-const NOW: u64 = 1_780_000_000;
+const NOW: Timestamp = Timestamp::from_secs(1_780_000_000);
 
 /// The record before the update.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -8,6 +8,7 @@ use crate::intercepted::intercepted;
 use crate::interrupted::{find_fake, is_success};
 use crate::running_fake::{Trouble, With};
 use crate::zone_round::{NEW, OLD, ZoneRounds};
+use dynflare_core::Timestamp;
 use dynflare_core::desired::record_policy::CleanupPolicy;
 use dynflare_core::fault::FaultClass;
 use dynflare_core::pacing::MonotonicTime;
@@ -277,5 +278,8 @@ impl RetryLoop {
 }
 
 fn time_since(start: Instant) -> CurrentTime {
-    CurrentTime { at: MonotonicTime::START + start.elapsed(), wall: start.elapsed().as_secs() }
+    CurrentTime {
+        at: MonotonicTime::START + start.elapsed(),
+        wall: Timestamp::from_secs(start.elapsed().as_secs()),
+    }
 }

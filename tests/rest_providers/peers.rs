@@ -14,7 +14,6 @@ use dynflare_provider::{
     Adapter, ProviderAccount, ProviderZone, RequestBudgets, RrSetAdapter, registry, rest,
 };
 use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
 
 /// An adapter for an account at such a server, with the real clock.
 pub(crate) fn open(id: &str, base: Option<&str>, fields: &[(&str, &str)]) -> Arc<dyn RrSetAdapter> {
@@ -23,10 +22,9 @@ pub(crate) fn open(id: &str, base: Option<&str>, fields: &[(&str, &str)]) -> Arc
     let fields = fields.iter().map(|(key, value)| (field(key), Secret::new(*value))).collect();
     let base = base.map(|base| base.parse().expect("a base"));
     let account = ProviderAccount { provider: info, base, fields };
-    let clock = || SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_secs();
     let network = Network::new(NetworkSettings::default());
     let Some(Adapter::RrSets(adapter)) =
-        rest::open(&account, &network, &RequestBudgets::new(), clock)
+        rest::open(&account, &network, &RequestBudgets::new(), dynflare_engine::now)
     else {
         panic!("{id} is not a REST provider");
     };

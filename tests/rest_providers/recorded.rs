@@ -8,6 +8,7 @@
 use crate::fake_request::Asked;
 use crate::real_replies::RealReply;
 use crate::running_fake::{key, name};
+use dynflare_core::Timestamp;
 use dynflare_core::plan::RrSetReplacement;
 use dynflare_net::secret::Secret;
 use dynflare_net::{Network, NetworkSettings};
@@ -151,7 +152,9 @@ async fn play(id: &str, fields: &BTreeMap<String, String>, case: &Case) {
     };
     let network = Network::new(NetworkSettings::default());
     let Some(Adapter::RrSets(adapter)) =
-        rest::open(&account, &network, &RequestBudgets::new(), || 1_600_000_000)
+        rest::open(&account, &network, &RequestBudgets::new(), || {
+            Timestamp::from_secs(1_600_000_000)
+        })
     else {
         panic!("{id} is not a REST provider");
     };

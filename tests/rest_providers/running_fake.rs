@@ -3,6 +3,7 @@
 use crate::fake::{Fake, SECRET};
 use crate::fake_request::Asked;
 use crate::store::{FakeRecord, Store};
+use dynflare_core::Timestamp;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RrSetReplacement;
@@ -259,7 +260,9 @@ impl RunningFake {
 /// The adapter of an account, at the time that all fakes expect.
 pub(crate) fn open_adapter(account: &ProviderAccount) -> Arc<dyn RrSetAdapter> {
     let network = Network::new(NetworkSettings::default());
-    match rest::open(account, &network, &RequestBudgets::new(), || 1_780_000_000) {
+    match rest::open(account, &network, &RequestBudgets::new(), || {
+        Timestamp::from_secs(1_780_000_000)
+    }) {
         Some(Adapter::RrSets(adapter)) => adapter,
         _ => panic!("{} is not a REST provider", account.provider.id),
     }

@@ -1,5 +1,6 @@
 //! Sends example events to a notification target.
 
+use dynflare_core::Timestamp;
 use dynflare_core::fault::Fault;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::record::RecordIdentity;
@@ -13,7 +14,7 @@ use std::collections::BTreeMap;
 use std::slice;
 
 /// 2026-11-23 08:00 UTC.
-pub(crate) const THEN: u64 = 1_795_420_800;
+pub(crate) const THEN: Timestamp = Timestamp::from_secs(1_795_420_800);
 
 pub(crate) fn network() -> Network {
     Network::new(NetworkSettings {

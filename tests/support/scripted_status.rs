@@ -1,6 +1,7 @@
 //! A control socket that answers with a prepared status, in place of a daemon.
 
 use crate::support::program::dynflare;
+use dynflare_core::Timestamp;
 use dynflare_daemon::control::ControlSocket;
 use dynflare_daemon::trigger::Trigger;
 use dynflare_messages::record::RecordIdentity;
@@ -9,11 +10,10 @@ use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::TestOutput;
 use std::path::Path;
 use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
 use tokio::sync::{mpsc, watch};
 
-pub(crate) fn now() -> u64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_secs()
+pub(crate) fn now() -> Timestamp {
+    dynflare_engine::now()
 }
 
 fn snapshot() -> DaemonStatus {
@@ -26,20 +26,20 @@ fn snapshot() -> DaemonStatus {
         values: Some(vec!["203.0.113.7".into()]),
         state: RecordState::Unchanged,
         right: true,
-        since: now() - 3600,
-        changed: Some(now() - 7500),
+        since: now().minus(3600),
+        changed: Some(now().minus(7500)),
         ..RecordStatus::default()
     };
     DaemonStatus {
         version: "0.1.0".into(),
         pid: 7,
-        started: now() - 3600,
+        started: now().minus(3600),
         at: now(),
         fine: Some(now()),
-        healthy_until: now() + 900,
+        healthy_until: now().plus(900),
         // Far enough from the next minute for a slow machine.
-        round: Some(RoundStatus { at: now() - 200, ..RoundStatus::default() }),
-        next: Some(NextRound { at: now() + 160, cause: "schedule".into() }),
+        round: Some(RoundStatus { at: now().minus(200), ..RoundStatus::default() }),
+        next: Some(NextRound { at: now().plus(160), cause: "schedule".into() }),
         records: vec![record],
         ..DaemonStatus::default()
     }

@@ -1,6 +1,7 @@
 //! The status pages of a daemon, with a prepared status.
 
 use crate::support::echo_server::{exchange, get};
+use dynflare_core::Timestamp;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_net::http_server::listen::HttpServer;
 use dynflare_report::status::{
@@ -9,15 +10,14 @@ use dynflare_report::status::{
 };
 use dynflare_web_pages::status_server::status_pages;
 use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
 use tokio::sync::watch;
 
-pub(crate) fn now() -> u64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_secs()
+pub(crate) fn now() -> Timestamp {
+    dynflare_engine::now()
 }
 
 /// The status of a running daemon with one record that is up to date and one that failed.
-pub(crate) fn snapshot(now: u64) -> DaemonStatus {
+pub(crate) fn snapshot(now: Timestamp) -> DaemonStatus {
     let record = |name: &str, right| RecordStatus {
         record: RecordIdentity {
             account: "cloudflare".into(),
@@ -25,11 +25,11 @@ pub(crate) fn snapshot(now: u64) -> DaemonStatus {
             rtype: "A".into(),
         },
         right,
-        since: now - 1000,
+        since: now.minus(1000),
         values: Some(vec!["203.0.113.7".into()]),
         state: if right { RecordState::Unchanged } else { RecordState::Failed },
         failures: if right { 0 } else { 3 },
-        changed: right.then_some(now - 1000),
+        changed: right.then_some(now.minus(1000)),
         confirmation: right.then(|| Confirmation {
             servers: 4,
             right: 4,
@@ -53,16 +53,16 @@ pub(crate) fn snapshot(now: u64) -> DaemonStatus {
     DaemonStatus {
         version: "0.1.0".into(),
         pid: 4711,
-        started: now - 5000,
-        at: now - 3,
+        started: now.minus(5000),
+        at: now.minus(3),
         interval: Some(300),
-        fine: Some(now - 3),
-        healthy_until: now + 900,
-        next: Some(NextRound { at: now + 297, cause: "schedule".into() }),
+        fine: Some(now.minus(3)),
+        healthy_until: now.plus(900),
+        next: Some(NextRound { at: now.plus(297), cause: "schedule".into() }),
         addresses: vec![AddressStatus {
             family: 4,
             address: "203.0.113.7".parse().ok(),
-            since: Some(now - 1000),
+            since: Some(now.minus(1000)),
             verdict: AddressVerdict::Agreed,
             ..AddressStatus::default()
         }],

@@ -55,11 +55,11 @@ fn the_program_keeps_its_promises_in_random_days() {
 }
 
 /// Runs the day of each seed as the daemon and from cron, and fails if one breaks a promise.
-#[expect(clippy::print_stdout, reason = "the numbers are compared between versions")]
 fn run_random_days(run: impl Fn(&TestedProgram, &NetworkLab, u64, Operation) -> DayOutcome + Sync) {
     run_seeds(seeds(), run);
 }
 
+#[expect(clippy::print_stdout, reason = "the numbers are compared between versions")]
 fn run_seeds(
     seeds: Range<u64>,
     run: impl Fn(&TestedProgram, &NetworkLab, u64, Operation) -> DayOutcome + Sync,

@@ -19,6 +19,7 @@
 //!   another one or none, but at most once an hour. After each update without effect, it waits
 //!   twice as long, up to a day.
 
+use crate::Timestamp;
 use crate::decision::safety::{SafetyLimits, SafetyRefusal};
 use crate::desired::DesiredRrSet;
 use crate::desired::record_policy::{CleanupPolicy, RecordPolicy};
@@ -53,8 +54,8 @@ pub use takeover::{ExistingAddress, may_change_for_app, refuse_shared_name};
 pub const PUBLICATION_TIME: u64 = 5 * 60;
 
 /// Whether name servers must return the values of an update that was accepted at `written`.
-pub fn is_published(written: Option<u64>, ttl: u32, now: u64) -> bool {
-    written.is_some_and(|written| now.abs_diff(written) >= PUBLICATION_TIME + u64::from(ttl))
+pub fn is_published(written: Option<Timestamp>, ttl: u32, now: Timestamp) -> bool {
+    written.is_some_and(|written| now.distance(written) >= PUBLICATION_TIME + u64::from(ttl))
 }
 
 /// Why a name should have no values.
@@ -85,8 +86,8 @@ pub struct DecisionInput<'a> {
     pub limits: &'a SafetyLimits,
     /// The last attempt to update the records in this round, if its result is unknown.
     pub last_attempt: Option<&'a PlannedChange>,
-    /// The current time, in seconds since 1970-01-01 UTC.
-    pub now: u64,
+    /// The current time.
+    pub now: Timestamp,
 }
 
 /// What happens to the records of one name and type.

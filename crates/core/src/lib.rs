@@ -19,8 +19,8 @@
 //! | 7. What is kept? | [`saved_state`] | everything that is stored between rounds and processes |
 //!
 //! The crate only needs `alloc`: it has no I/O, no clock, no source of randomness and no required
-//! dependencies. The caller passes the time and a random seed, so every decision can be reproduced.
-//! The feature `serde` makes [`saved_state`] serializable.
+//! dependencies. The caller passes the time as a [`Timestamp`], and a random seed, so every
+//! decision can be reproduced. The feature `serde` makes [`saved_state`] serializable.
 //!
 //! # What is stable
 //!
@@ -57,3 +57,6 @@ pub mod record;
 pub mod saved_state;
 pub mod scheduler;
 mod serialization;
+mod timestamp;
+
+pub use timestamp::Timestamp;

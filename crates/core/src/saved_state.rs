@@ -6,6 +6,7 @@
 //! more. The caller decides where it is saved. `stored_form.rs` has the fields of the file, and
 //! `all_fields.rs` says how processes and replicas combine their states.
 
+use crate::Timestamp;
 use crate::desired::apps::{AppNames, AppNeed};
 use crate::desired::record_policy::{Absence, GraceState};
 use crate::failure::incident::Incidents;
@@ -89,8 +90,8 @@ pub const KEPT: usize = 32;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct PastChange {
-    /// When, in seconds since 1970-01-01 UTC.
-    pub at: u64,
+    /// When.
+    pub at: Timestamp,
     /// The removed values.
     pub from: Vec<String>,
     /// The added values.
@@ -108,9 +109,9 @@ pub struct SavedRrSetState {
     /// Values that an unconfirmed write may have created.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub intended: Vec<String>,
-    /// When the values were last written, in seconds since 1970-01-01 UTC; `None` if unknown.
+    /// When the values were last written; `None` if unknown.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
-    pub written: Option<u64>,
+    pub written: Option<Timestamp>,
     /// The changes, oldest first.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub changes: Vec<PastChange>,
@@ -120,9 +121,9 @@ pub struct SavedRrSetState {
     /// How long the managed values have been outdated, if they are kept without an address.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub left_over: Option<Absence>,
-    /// When that began, in seconds since 1970-01-01 UTC. Earlier versions do not save this.
+    /// When that began. Earlier versions do not save this.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
-    pub left_over_since: Option<u64>,
+    pub left_over_since: Option<Timestamp>,
     /// The last request at a write-only provider.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub sent: Option<LastPush>,
@@ -228,8 +229,8 @@ impl SavedState {
         }
     }
 
-    /// When the values were last written, in seconds since 1970-01-01 UTC.
-    pub fn last_written(&self, key: &AccountRrSetKey) -> Option<u64> {
+    /// When the values were last written.
+    pub fn last_written(&self, key: &AccountRrSetKey) -> Option<Timestamp> {
         self.rrsets.get(key)?.written
     }
 
@@ -283,7 +284,7 @@ impl SavedState {
     }
 
     /// Notes the managed values after a confirmed write, or after reading them.
-    pub fn note_known(&mut self, key: &AccountRrSetKey, known: &KnownValues, now: u64) {
+    pub fn note_known(&mut self, key: &AccountRrSetKey, known: &KnownValues, now: Timestamp) {
         self.note_published(key, &known.managed, now);
         let entry = self.entry_mut(key);
         entry.created.clone_from(&known.created);
@@ -319,7 +320,7 @@ impl SavedState {
 
     /// Notes the managed values after a confirmed write. To note which of them Dynflare created,
     /// use [`Self::note_known`].
-    pub fn note_published(&mut self, key: &AccountRrSetKey, values: &[String], now: u64) {
+    pub fn note_published(&mut self, key: &AccountRrSetKey, values: &[String], now: Timestamp) {
         self.shared.dropped.remove(key);
         if values.is_empty() {
             self.shared.takeovers.remove(key);
@@ -341,7 +342,7 @@ impl SavedState {
     }
 
     /// Notes a change. It also counts if the values stayed the same, since something was written.
-    pub fn note_change(&mut self, key: &AccountRrSetKey, effect: &PlanEffect, now: u64) {
+    pub fn note_change(&mut self, key: &AccountRrSetKey, effect: &PlanEffect, now: Timestamp) {
         let entry = self.entry_mut(key);
         let change = PastChange { at: now, from: effect.removed.clone(), to: effect.added.clone() };
         entry.changes.push(change);
@@ -352,7 +353,7 @@ impl SavedState {
     /// Notes a change that only shows in the values that were read: a run was interrupted before it
     /// could note the change, or another client has made it. Must be called before the new values
     /// are noted.
-    pub fn note_found_change(&mut self, key: &AccountRrSetKey, managed: &[String], now: u64) {
+    pub fn note_found_change(&mut self, key: &AccountRrSetKey, managed: &[String], now: Timestamp) {
         let Some(entry) = self.rrsets.get(key) else { return };
         let added = without(managed, &entry.published);
         let removed = without(&entry.published, managed);
@@ -374,14 +375,14 @@ impl SavedState {
 
     /// Notes that there is certainly no address now. Returns how many seconds are missing until
     /// this has lasted for `grace` seconds.
-    pub fn note_absence(&mut self, key: &AccountRrSetKey, now: u64, grace: u64) -> u64 {
+    pub fn note_absence(&mut self, key: &AccountRrSetKey, now: Timestamp, grace: u64) -> u64 {
         let absence = &mut self.entry_mut(key).absence;
         absence.insert(Absence::observed(*absence, now, grace)).left(grace)
     }
 
     /// How many seconds are missing until there has certainly been no address for `grace` seconds,
     /// if there is none now.
-    pub fn absence_left(&self, key: &AccountRrSetKey, now: u64, grace: u64) -> u64 {
+    pub fn absence_left(&self, key: &AccountRrSetKey, now: Timestamp, grace: u64) -> u64 {
         let absence = self.rrsets.get(key).and_then(|entry| entry.absence);
         Absence::observed(absence, now, grace).left(grace)
     }
@@ -398,7 +399,7 @@ impl SavedState {
     pub fn note_values_outdated(
         &mut self,
         key: &AccountRrSetKey,
-        now: u64,
+        now: Timestamp,
         grace: u64,
     ) -> GraceState {
         let SavedRrSetState { left_over, left_over_since, .. } = self.entry_mut(key);
@@ -425,8 +426,8 @@ impl SavedState {
         }
     }
 
-    /// Since when the managed values have been outdated, in seconds since 1970-01-01 UTC.
-    pub fn left_over_since(&self, key: &AccountRrSetKey) -> Option<u64> {
+    /// Since when the managed values have been outdated.
+    pub fn left_over_since(&self, key: &AccountRrSetKey) -> Option<Timestamp> {
         self.rrsets.get(key)?.left_over_since
     }
 
@@ -460,7 +461,7 @@ impl SavedState {
     }
 
     /// Removes what is too old to matter.
-    pub fn prune(&mut self, now: u64) {
+    pub fn prune(&mut self, now: Timestamp) {
         for entry in self.rrsets.values_mut() {
             prune(&mut entry.changes, now);
             entry.unreported = entry.unreported.min(entry.changes.len());
@@ -487,8 +488,8 @@ impl SavedState {
 
 /// The list has the order in which the changes happened, even if the clock was set in between.
 /// Changes far from now in either direction are removed.
-fn prune(changes: &mut Vec<PastChange>, now: u64) {
-    changes.retain(|change| change.at.abs_diff(now) < KEPT_FOR);
+fn prune(changes: &mut Vec<PastChange>, now: Timestamp) {
+    changes.retain(|change| change.at.distance(now) < KEPT_FOR);
     let surplus = changes.len().saturating_sub(KEPT);
     changes.drain(..surplus);
 }

@@ -44,6 +44,7 @@ pub use events::{
 };
 pub use timing::{CalendarSchedule, JITTER, LATE, RegularSchedule, SchedulerTiming};
 
+use crate::Timestamp;
 use crate::pacing::random::Random;
 use crate::pacing::{Debounce, MonotonicTime};
 use alloc::collections::BTreeSet;
@@ -112,8 +113,8 @@ pub struct Scheduler {
     /// How long an incident must have lasted before the user is notified.
     lasting: Duration,
     /// When all records were last up to date.
-    last_healthy: Option<u64>,
-    started: u64,
+    last_healthy: Option<Timestamp>,
+    started: Timestamp,
     random: Random,
 }
 
@@ -239,36 +240,35 @@ impl Scheduler {
         self.jobs.get(record)?.up_to_date
     }
 
-    /// When all records were last up to date, in seconds since 1970-01-01 UTC.
-    pub fn last_healthy(&self) -> Option<u64> {
+    /// When all records were last up to date.
+    pub fn last_healthy(&self) -> Option<Timestamp> {
         self.last_healthy
     }
 
-    /// Until when the daemon counts as healthy if no further round succeeds completely, in seconds
-    /// since 1970-01-01 UTC.
-    pub fn healthy_until(&self) -> u64 {
+    /// Until when the daemon counts as healthy if no further round succeeds completely.
+    pub fn healthy_until(&self) -> Timestamp {
         if self.jobs.is_empty() {
             // No app requests a name, so nothing can fail.
-            return u64::MAX;
+            return Timestamp::MAX;
         }
         let since = self.last_healthy.unwrap_or(self.started);
-        let minimum = since.saturating_add(timing::HEALTHY_AT_LEAST.as_secs());
+        let minimum = since.plus(timing::HEALTHY_AT_LEAST.as_secs());
         match &self.settings.timing.regular {
             RegularSchedule::Every(interval) => {
                 let spans = interval.as_secs().saturating_mul(u64::from(timing::HEALTHY_INTERVALS));
-                minimum.max(since.saturating_add(spans))
+                minimum.max(since.plus(spans))
             }
             RegularSchedule::Times(calendar) => {
                 let mut until = since;
                 for _ in 0..timing::HEALTHY_INTERVALS {
-                    until = calendar.next(until).unwrap_or(u64::MAX);
+                    until = calendar.next(until).unwrap_or(Timestamp::MAX);
                 }
-                minimum.max(until.saturating_add(LATE.as_secs()))
+                minimum.max(until.plus(LATE.as_secs()))
             }
             RegularSchedule::EventsOnly
                 if self.jobs.iter().all(|job| job.up_to_date != Some(false)) =>
             {
-                u64::MAX
+                Timestamp::MAX
             }
             RegularSchedule::EventsOnly => minimum,
         }

@@ -2,6 +2,7 @@
 //! based on the API's documentation.
 
 use crate::custom_providers::{key, name};
+use dynflare_core::Timestamp;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::record::RecordType::{A, Aaaa};
@@ -239,7 +240,9 @@ async fn world(provider: &'static str, more: &[(&'static str, &str)]) -> FakeFea
         fields,
     };
     let network = Network::new(NetworkSettings::default());
-    let adapter = rest::open(&account, &network, &RequestBudgets::new(), || 1_780_000_000);
+    let adapter = rest::open(&account, &network, &RequestBudgets::new(), || {
+        Timestamp::from_secs(1_780_000_000)
+    });
     let Some(Adapter::RrSets(adapter)) = adapter else {
         panic!("{provider} is not a REST provider")
     };

@@ -44,7 +44,7 @@ async fn status_check_prints_one_line_and_sets_the_exit_code() {
         healthy.stdout.starts_with("healthy: ") && healthy.stdout.lines().count() == 1,
         "{healthy:?}"
     );
-    daemon.status.send_modify(|status| Arc::make_mut(status).healthy_until = now() - 1);
+    daemon.status.send_modify(|status| Arc::make_mut(status).healthy_until = now().minus(1));
     let sick = daemon.asked(&["status", "--check"]).await.exits(1);
     assert!(sick.stdout.starts_with("not healthy: last successful check "), "{sick:?}");
     daemon.asked(&["status"]).await.exits(0);

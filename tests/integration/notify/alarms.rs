@@ -102,7 +102,7 @@ async fn restart_after(daemon: &mut Daemon, seconds: u64) {
     daemon.signal(Signal::TERM);
     daemon.process.finish().await;
 
-    let since = dynflare_engine::now() - seconds;
+    let since = dynflare_engine::now().as_secs() - seconds;
     let file = daemon.state.join("memory.json");
     assert_eq!(change_times(&file, ["troubles", "since"], |_| since), 1);
     daemon.again(&[]);
@@ -199,7 +199,8 @@ async fn the_daemon_repeats_a_missing_alarm_without_waiting_for_its_next_check()
     // The account lacks the zone.
     daemon.shows("cannot notify phone").await;
     daemon.process.kill();
-    let (file, soon) = (daemon.state.join("notifications.json"), dynflare_engine::now() + 2);
+    let (file, soon) =
+        (daemon.state.join("notifications.json"), dynflare_engine::now().as_secs() + 2);
     assert_eq!(change_times(&file, ["alarms", "due"], |_| soon), 1);
 
     targets.is_repaired.store(true, Ordering::SeqCst);

@@ -3,6 +3,7 @@
 use crate::support::notifications::{
     WithValue, changed, deliver, failing, network, of, secret, target, tested, text,
 };
+use dynflare_core::Timestamp;
 use dynflare_core::fault::FaultClass;
 use dynflare_messages::clean::Cleaner;
 use dynflare_net::NetError;
@@ -350,8 +351,12 @@ async fn a_webhook_receives_a_request_from_its_templates() {
 #[dynflare_testkit::test]
 async fn the_receiver_of_a_form_reads_the_text_unchanged() {
     let cause = "Terms & Conditions: A+AAAA at 100%41";
-    let details =
-        HistoryEventDetails::Failing { times: 1, since: 0, cause: cause.to_owned(), hint: None };
+    let details = HistoryEventDetails::Failing {
+        times: 1,
+        since: Timestamp::EPOCH,
+        cause: cause.to_owned(),
+        hint: None,
+    };
     let form = HeaderValue::from_static("application/x-www-form-urlencoded");
     let hook = of("webhook")
         .with_value("headers", Field::Headers(vec![(hyper::header::CONTENT_TYPE, form)]));

@@ -66,7 +66,11 @@ fn ntfy(base: &str) -> NotificationSettings {
 }
 
 fn recovered() -> HistoryEvent {
-    event(HistoryEventDetails::Recovered { since: THEN - 120, skipped: false, left_alone: false })
+    event(HistoryEventDetails::Recovered {
+        since: THEN.minus(120),
+        skipped: false,
+        left_alone: false,
+    })
 }
 
 fn of_nas(mut event: HistoryEvent) -> HistoryEvent {

@@ -61,7 +61,7 @@ async fn rounds_without_v6(
             memory: saved_state,
             ..Play::new(account)
         };
-        let finished = Play { now: play.now + 300 * round, ..play }.records(&both()).await;
+        let finished = Play { now: play.now.plus(300 * round), ..play }.records(&both()).await;
         *found = outcomes(&finished)[1];
         saved_state = finished.saved_state;
     }
@@ -94,10 +94,10 @@ async fn reports_a_published_address_as_left_over_after_the_grace_period() {
 async fn a_record_deleted_by_the_user_is_no_longer_left_over() {
     let account = Account::default();
     let saved_state = Play::new(&account).records(&both()).await.saved_state;
-    let without = |now, saved_state| Play {
+    let without = |seconds, saved_state| Play {
         v6: Says::NoRoute,
         need: FamilyRequirement::IfPresent,
-        now: now + Play::new(&account).now,
+        now: Play::new(&account).now.plus(seconds),
         memory: saved_state,
         ..Play::new(&account)
     };

@@ -1,6 +1,7 @@
 //! Rounds with adapters that panic, return no result, apply only some changes, or respond late.
 
 use crate::round::fixture::{Account, Play, Write, key, outcomes};
+use dynflare_core::Timestamp;
 use dynflare_core::fault::FaultClass;
 use dynflare_core::plan::KnownValues;
 use dynflare_core::record::{RecordType, RrSetKey};
@@ -77,7 +78,7 @@ async fn reports_a_partly_applied_change_that_was_then_refused_as_partial() {
     state.note_known(
         &Play::place(&at("home.example.org")),
         &KnownValues::new(created.clone(), created),
-        1,
+        Timestamp::from_secs(1),
     );
     account.writing("example.org", &[Write::FirstUnclear, Write::Denied]);
     let finished =

@@ -1,6 +1,7 @@
 //! Scripted adapters and sources, and rounds that use them.
 
 use async_trait::async_trait;
+use dynflare_core::Timestamp;
 use dynflare_core::address::{Family, Prefix};
 use dynflare_core::decision::safety::SafetyLimits;
 use dynflare_core::desired::record_policy::{FamilyRequirement, RecordPolicy};
@@ -355,7 +356,7 @@ pub(crate) struct Play {
     pub(crate) mode: RoundMode,
     pub(crate) memory: SavedState,
     pub(crate) conditions: RecordPolicy,
-    pub(crate) now: u64,
+    pub(crate) now: Timestamp,
     pub(crate) keeper: Option<Arc<dyn StateStore>>,
     pub(crate) late: Option<LateResultSender>,
     /// The values that the records had at the last check, if known.
@@ -385,7 +386,7 @@ impl Play {
             mode: RoundMode::Apply,
             memory: SavedState::default(),
             conditions: RecordPolicy::default(),
-            now: 1_000_000,
+            now: Timestamp::from_secs(1_000_000),
             keeper: None,
             late: None,
             settled: Vec::new(),

@@ -1,6 +1,7 @@
 //! The machine has several permanent IPv6 addresses or networks, and services only see one of them.
 
 use crate::round::fixture::{Account, Play, Says, key};
+use dynflare_core::Timestamp;
 use dynflare_core::plan::PlanEffect;
 use dynflare_core::record::{Record, RecordAttributes, RecordType};
 use dynflare_core::saved_state::SavedState;
@@ -65,7 +66,7 @@ async fn the_previous_ending_returns_if_its_address_appears_after_the_new_prefix
         state.note_change(
             &Play::place(&key),
             &PlanEffect { key, added, removed, deletions: 0 },
-            999_990,
+            Timestamp::from_secs(999_990),
         );
 
         assert_eq!(publish_with(state, "2001:db8:1::50", "2001:db8:1::50").await, expected);

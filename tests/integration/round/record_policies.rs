@@ -3,13 +3,14 @@
 
 use super::fixture::FinishedRound;
 use crate::round::fixture::{Account, Play, Says, Write, key, outcomes};
+use dynflare_core::Timestamp;
 use dynflare_core::desired::record_policy::{CleanupPolicy, RecordPolicy};
 use dynflare_core::plan::{KnownValues, PlanNote};
 use dynflare_core::record::{RecordType, RrSet, RrSetKey};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::round::{AddressInput, RoundMode};
 
-const NOW: u64 = 1_000_000;
+const NOW: Timestamp = Timestamp::from_secs(1_000_000);
 
 fn home() -> [RrSetKey; 1] {
     [key("home.example.org", RecordType::A)]
@@ -26,13 +27,13 @@ fn created(values: &[&str]) -> SavedState {
     saved_state.note_known(
         &Play::place(&home()[0]),
         &KnownValues::new(values.clone(), values),
-        NOW - 86_400,
+        NOW.minus(86_400),
     );
     saved_state
 }
 
 /// Runs a round at `now` in which the machine has no address.
-async fn without(account: &Account, saved_state: SavedState, now: u64) -> FinishedRound {
+async fn without(account: &Account, saved_state: SavedState, now: Timestamp) -> FinishedRound {
     Play {
         v4: Says::NoAddress,
         memory: saved_state,
@@ -50,25 +51,25 @@ async fn deletes_a_record_without_an_address_after_the_grace_period() {
     account.record("home.example.org", "203.0.113.1");
     let mut saved_state = created(&["203.0.113.1"]);
     for at in [0, 200, 400] {
-        let finished = without(&account, saved_state, NOW + at).await;
+        let finished = without(&account, saved_state, NOW.plus(at)).await;
         assert_eq!(outcomes(&finished), ["grace"], "{at}");
         saved_state = finished.saved_state;
     }
-    let finished = without(&account, saved_state, NOW + 600).await;
+    let finished = without(&account, saved_state, NOW.plus(600)).await;
     assert_eq!(outcomes(&finished), ["changed"]);
     assert_eq!(account.contents("home.example.org"), Vec::<String>::new());
-    let finished = without(&account, finished.saved_state, NOW + 900).await;
+    let finished = without(&account, finished.saved_state, NOW.plus(900)).await;
     assert_eq!(outcomes(&finished), ["unchanged"], "the record is already deleted");
     let play = Play {
         conditions: deleting(),
         memory: finished.saved_state,
-        now: NOW + 901,
+        now: NOW.plus(901),
         ..Play::new(&account)
     };
     let finished = play.records(&home()).await;
     assert_eq!(outcomes(&finished), ["changed"], "the record is created again with the address");
     account.record("home.example.org", "203.0.113.1");
-    let finished = without(&account, finished.saved_state, NOW + 902).await;
+    let finished = without(&account, finished.saved_state, NOW.plus(902)).await;
     assert_eq!(outcomes(&finished), ["grace"], "a new absence starts a new grace period");
 }
 
@@ -93,17 +94,17 @@ async fn an_unknown_address_restarts_the_grace_period() {
     account.record("home.example.org", "203.0.113.1");
     let mut saved_state = created(&["203.0.113.1"]);
     for at in [0, 300] {
-        saved_state = without(&account, saved_state, NOW + at).await.saved_state;
+        saved_state = without(&account, saved_state, NOW.plus(at)).await.saved_state;
     }
     let silent = Play {
         v4: Says::Nothing,
         memory: saved_state,
-        now: NOW + 400,
+        now: NOW.plus(400),
         conditions: deleting(),
         ..Play::new(&account)
     };
     let saved_state = silent.records(&home()).await.saved_state;
-    let finished = without(&account, saved_state, NOW + 700).await;
+    let finished = without(&account, saved_state, NOW.plus(700)).await;
     assert_eq!(outcomes(&finished), ["grace"]);
     assert_eq!(account.contents("home.example.org"), ["203.0.113.1"]);
 }
@@ -114,7 +115,7 @@ async fn plan_shows_a_pending_deletion_and_changes_no_state() {
     account.record("home.example.org", "203.0.113.1");
     let mut saved_state = created(&["203.0.113.1"]);
     for at in [0, 300] {
-        saved_state = without(&account, saved_state, NOW + at).await.saved_state;
+        saved_state = without(&account, saved_state, NOW.plus(at)).await.saved_state;
     }
     let plan = |now| Play {
         v4: Says::NoAddress,
@@ -124,9 +125,9 @@ async fn plan_shows_a_pending_deletion_and_changes_no_state() {
         conditions: deleting(),
         ..Play::new(&account)
     };
-    let finished = plan(NOW + 500).records(&home()).await;
+    let finished = plan(NOW.plus(500)).records(&home()).await;
     assert_eq!((outcomes(&finished), &finished.saved_state), (vec!["grace"], &saved_state));
-    let finished = plan(NOW + 600).records(&home()).await;
+    let finished = plan(NOW.plus(600)).records(&home()).await;
     assert_eq!((outcomes(&finished), &finished.saved_state), (vec!["pending"], &saved_state));
     assert_eq!(account.contents("home.example.org"), ["203.0.113.1"]);
 }
@@ -197,9 +198,9 @@ async fn keeps_a_marked_record_that_dynflare_may_not_have_created_and_explains_i
     assert_eq!(outcomes(&found), ["absent"]);
     let mut saved_state = found.saved_state;
     for at in [300, 600] {
-        saved_state = without(&account, saved_state, NOW + at).await.saved_state;
+        saved_state = without(&account, saved_state, NOW.plus(at)).await.saved_state;
     }
-    assert_eq!(outcomes(&without(&account, saved_state, NOW + 900).await), ["left-over"]);
+    assert_eq!(outcomes(&without(&account, saved_state, NOW.plus(900)).await), ["left-over"]);
     assert_eq!(account.contents("home.example.org"), ["203.0.113.7"]);
 }
 
@@ -322,7 +323,7 @@ async fn rewrites_an_up_to_date_rrset_after_the_refresh_interval() {
     for (at, expected, written) in
         [(0, "changed", 1), (3_599, "unchanged", 1), (3_600, "changed", 2), (7_199, "unchanged", 2)]
     {
-        let finished = play(saved_state, NOW + at).sets(&home()).await;
+        let finished = play(saved_state, NOW.plus(at)).sets(&home()).await;
         assert_eq!(
             (outcomes(&finished), account.held().written),
             (vec![expected], written),
@@ -331,20 +332,20 @@ async fn rewrites_an_up_to_date_rrset_after_the_refresh_interval() {
         saved_state = finished.saved_state;
     }
     account.writing("home.example.org", &[Write::Forgotten, Write::Done]);
-    let finished = play(saved_state, NOW + 10_000).sets(&home()).await;
+    let finished = play(saved_state, NOW.plus(10_000)).sets(&home()).await;
     assert_eq!(
         (outcomes(&finished), account.held().written),
         (vec!["changed"], 4),
         "the result was unknown, so the write is repeated"
     );
-    let finished = play(SavedState::default(), NOW + 10_001).sets(&home()).await;
+    let finished = play(SavedState::default(), NOW.plus(10_001)).sets(&home()).await;
     assert_eq!(
         outcomes(&finished),
         ["changed"],
         "the age of the RRset is unknown without saved state"
     );
     assert_eq!(
-        outcomes(&play(finished.saved_state, NOW + 10_002).sets(&home()).await),
+        outcomes(&play(finished.saved_state, NOW.plus(10_002)).sets(&home()).await),
         ["unchanged"]
     );
 }

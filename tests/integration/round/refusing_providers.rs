@@ -2,6 +2,7 @@
 //! the examples of its definition.
 
 use super::fixture::{Account, Play, Says, key, outcomes};
+use dynflare_core::Timestamp;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_core::saved_state::SavedState;
@@ -111,7 +112,7 @@ impl Provider {
             update_url::open(&self.account(), &network).expect("a definition").expect("an account");
 
         // Longer than each minimum interval.
-        let now = 1_000_000 + step * 2_000;
+        let now = Timestamp::from_secs(1_000_000 + step * 2_000);
         let play = Play {
             memory,
             now,

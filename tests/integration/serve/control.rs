@@ -1,6 +1,7 @@
 //! The control socket: its answers, its permissions, and leftover sockets.
 
 use crate::support::status_pages::snapshot;
+use dynflare_core::Timestamp;
 use dynflare_daemon::control::{
     ControlRequest, ControlRequestError, ControlSocket, ControlSocketError, NAME, ask,
 };
@@ -28,7 +29,7 @@ struct ControlSocketParts {
 }
 
 fn daemon(folder: &Path) -> Result<ControlSocketParts, ControlSocketError> {
-    let (status, seen) = watch::channel(Arc::new(snapshot(1_800_000_000)));
+    let (status, seen) = watch::channel(Arc::new(snapshot(Timestamp::from_secs(1_800_000_000))));
     let (sender, triggers) = mpsc::channel(2);
     let control = ControlSocket::start(folder, seen, sender)?;
     Ok(ControlSocketParts { control, triggers, _status: status })
@@ -50,7 +51,7 @@ async fn returns_the_status_as_one_line() {
     let _daemon = daemon(folder.path()).expect("the socket can be bound");
     let value = ask(folder.path(), ControlRequest::Status).await.expect("the server answers");
     let status: DaemonStatus = serde_json::from_value(value).expect("a snapshot");
-    assert_eq!(status, snapshot(1_800_000_000));
+    assert_eq!(status, snapshot(Timestamp::from_secs(1_800_000_000)));
     assert_eq!(exchange(&folder, b"status\n").await.matches('\n').count(), 1);
 }
 
@@ -131,7 +132,7 @@ async fn a_second_daemon_is_refused_if_the_first_one_could_not_write_to_the_dire
 #[dynflare_testkit::test(start_paused)]
 async fn recreates_a_deleted_socket_and_reports_another_daemon_once() {
     let folder = Folder::new();
-    let (status, seen) = watch::channel(Arc::new(snapshot(1_800_000_000)));
+    let (status, seen) = watch::channel(Arc::new(snapshot(Timestamp::from_secs(1_800_000_000))));
     let (sender, _triggers) = mpsc::channel(2);
     let turns = seen.clone();
     let (at, messages) = (folder.path().to_owned(), Arc::new(Mutex::new(Vec::new())));
@@ -145,7 +146,7 @@ async fn recreates_a_deleted_socket_and_reports_another_daemon_once() {
     let minute = async || {
         tokio::time::sleep(Duration::from_secs(60)).await;
         // A new status makes the task check the socket.
-        status.send_replace(Arc::new(snapshot(1_800_000_000)));
+        status.send_replace(Arc::new(snapshot(Timestamp::from_secs(1_800_000_000))));
         tokio::time::sleep(Duration::from_secs(1)).await;
     };
 

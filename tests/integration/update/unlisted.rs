@@ -404,7 +404,7 @@ async fn an_upgrade_with_the_setting_keeps_the_whole_state_and_writes_nothing() 
     assert_eq!(read, saved);
 
     let replaced = saved["watch"]["addresses"][OLD]["replaced"].as_i64().expect("a time");
-    let now = i64::try_from(dynflare_engine::now()).expect("a time");
+    let now = i64::try_from(dynflare_engine::now().as_secs()).expect("a time");
     crate::support::state::move_times(&home.state(), now - replaced);
     home.update(&home.lab.config(SETTINGS), NEW).await.says("").warns("");
     assert_eq!(home.lab.cloudflare.writes(), []);

@@ -7,6 +7,7 @@ use crate::host_names::HostNames;
 use crate::running_fake::{NAME, RunningFake, ZONE, key};
 use crate::signatures::is_signed_v4;
 use crate::store::{FakeRecord, Store};
+use dynflare_core::Timestamp;
 use dynflare_core::fault::FaultClass;
 use dynflare_core::record::RecordType;
 use dynflare_net::secret::Secret;
@@ -376,7 +377,9 @@ async fn a_key_for_one_zone_finds_the_zone_of_a_name() {
         fields: fields.map(|(key, value)| (key, Secret::new(value))).collect(),
     };
     let network = Network::new(NetworkSettings::default());
-    let opened = rest::open(&account, &network, &RequestBudgets::new(), || 1_780_000_000);
+    let opened = rest::open(&account, &network, &RequestBudgets::new(), || {
+        Timestamp::from_secs(1_780_000_000)
+    });
     let Some(Adapter::RrSets(adapter)) = opened else { panic!("Route 53 has RRsets") };
 
     let home = key(NAME, RecordType::A);

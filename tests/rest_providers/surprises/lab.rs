@@ -5,6 +5,7 @@ use crate::fake_request::Asked;
 use crate::interrupted::address_round;
 use crate::running_fake::{NAME, ZONE, key};
 use crate::store::{FakeRecord, Store};
+use dynflare_core::Timestamp;
 use dynflare_core::address::DetectedAddress;
 use dynflare_core::desired::{AgreedAddresses, OwnerMark, RecordTemplate};
 use dynflare_core::record::RecordType;
@@ -149,7 +150,9 @@ impl SurpriseLab {
             fields: fake.fields().iter().map(|(key, value)| (*key, Secret::new(*value))).collect(),
         };
         let network = Network::new(NetworkSettings::default());
-        let adapter = rest::open(&account, &network, &RequestBudgets::new(), || 1_780_000_000);
+        let adapter = rest::open(&account, &network, &RequestBudgets::new(), || {
+            Timestamp::from_secs(1_780_000_000)
+        });
 
         let state = StateHandle::new(self.state.clone(), None);
         let mut round = address_round(adapter.expect("a REST provider"), state);

@@ -226,7 +226,7 @@ async fn five_minutes_of_a_hold_are_no_reason_to_ping_a_failure() {
     let file = world.folder.path().join("state/memory.json");
     let text = std::fs::read_to_string(&file).expect("the file exists");
     let mut state: serde_json::Value = serde_json::from_str(&text).expect("JSON");
-    state["troubles"][0]["since"] = (dynflare_engine::now() - 301).into();
+    state["troubles"][0]["since"] = (dynflare_engine::now().as_secs() - 301).into();
     std::fs::write(file, state.to_string()).expect("the file can be written");
 
     let (sender, paths) = std::sync::mpsc::channel();

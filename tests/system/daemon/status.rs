@@ -18,7 +18,7 @@ async fn verbose_output_has_columns_at_a_wide_terminal_and_blocks_at_a_narrow_on
             },
             state: RecordState::Failed,
             failures: 2,
-            since: now() - 3600,
+            since: now().minus(3600),
             cause: Some("the token was rejected".into()),
             ..RecordStatus::default()
         };

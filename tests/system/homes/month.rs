@@ -213,5 +213,5 @@ async fn cron_keeps_names_and_status_correct_day_after_day() {
 
 #[dynflare_testkit::test(start_paused)]
 async fn the_daemon_keeps_names_and_status_correct_day_after_day() {
-    month_with_daemon(2).await;
+    Box::pin(month_with_daemon(2)).await;
 }

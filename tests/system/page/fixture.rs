@@ -1,5 +1,6 @@
 //! Example data for the status page, and a server that shows it.
 
+use dynflare_core::Timestamp;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_net::http_server::listen::HttpServer;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, StoredBallot};
@@ -12,11 +13,10 @@ use dynflare_web_pages::page::RecentEvents;
 use dynflare_web_pages::status_server::status_pages::{self, StatusPageData};
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
 use tokio::sync::watch;
 
-pub(crate) fn now() -> u64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_secs()
+pub(crate) fn now() -> Timestamp {
+    dynflare_engine::now()
 }
 
 const HOUR: u64 = 3600;
@@ -26,15 +26,15 @@ fn subject(name: &str, rtype: &str) -> RecordIdentity {
     RecordIdentity { account: "cloudflare".into(), name: name.into(), rtype: rtype.into() }
 }
 
-fn record(name: &str, rtype: &str, value: &str, now: u64) -> RecordStatus {
+fn record(name: &str, rtype: &str, value: &str, now: Timestamp) -> RecordStatus {
     RecordStatus {
         record: subject(name, rtype),
         zone: Some("example.org".into()),
         values: Some(vec![value.into()]),
         state: RecordState::Unchanged,
         right: true,
-        since: now - 9 * DAY,
-        changed: Some(now - 7 * HOUR - 700),
+        since: now.minus(9 * DAY),
+        changed: Some(now.minus(7 * HOUR).minus(700)),
         confirmation: Some(Confirmation {
             servers: 4,
             right: 4,
@@ -58,23 +58,23 @@ fn said(source: &str, operator: &str, said: &str, took_ms: u64) -> StoredBallot 
 }
 
 /// Detections every five minutes. Most of them are fast.
-fn recent(now: u64, base: u64, missed: &[u64]) -> Vec<DetectionSummary> {
+fn recent(now: Timestamp, base: u64, missed: &[u64]) -> Vec<DetectionSummary> {
     let took = |number: u64| base + number * 37 % 61 + if number % 23 == 5 { base * 6 } else { 0 };
     (0..96)
         .map(|number| DetectionSummary {
-            at: now - (96 - number) * 300,
+            at: now.minus((96 - number) * 300),
             took_ms: if missed.contains(&number) { 12_000 } else { took(number) },
             agreed: !missed.contains(&number),
         })
         .collect()
 }
 
-fn address(family: u8, address: &str, now: u64) -> AddressStatus {
+fn address(family: u8, address: &str, now: Timestamp) -> AddressStatus {
     AddressStatus {
         family,
         address: address.parse::<IpAddr>().ok(),
-        since: Some(now - 7 * HOUR - 702),
-        agreed_at: Some(now - 42),
+        since: Some(now.minus(7 * HOUR).minus(702)),
+        agreed_at: Some(now.minus(42)),
         verdict: AddressVerdict::Agreed,
         panel: 5,
         quorum: 3,
@@ -83,7 +83,7 @@ fn address(family: u8, address: &str, now: u64) -> AddressStatus {
 }
 
 /// A typical status: a few records, two address families, one differing source and one failure.
-pub(crate) fn ordinary(now: u64) -> DaemonStatus {
+pub(crate) fn ordinary(now: Timestamp) -> DaemonStatus {
     let v4 = AddressStatus {
         ballots: vec![
             said("ipify", "ipify", "203.0.113.77", 61),
@@ -94,7 +94,7 @@ pub(crate) fn ordinary(now: u64) -> DaemonStatus {
         ],
         recent: [
             recent(now, 90, &[40]),
-            vec![DetectionSummary { at: now - 42, took_ms: 114, agreed: true }],
+            vec![DetectionSummary { at: now.minus(42), took_ms: 114, agreed: true }],
         ]
         .concat(),
         ..address(4, "203.0.113.77", now)
@@ -107,7 +107,7 @@ pub(crate) fn ordinary(now: u64) -> DaemonStatus {
         ],
         recent: [
             recent(now, 45, &[]),
-            vec![DetectionSummary { at: now - 42, took_ms: 54, agreed: true }],
+            vec![DetectionSummary { at: now.minus(42), took_ms: 54, agreed: true }],
         ]
         .concat(),
         ..address(6, "2001:db8:77:1:21f:5bff:fe3c:9d02", now)
@@ -135,7 +135,7 @@ pub(crate) fn ordinary(now: u64) -> DaemonStatus {
         name: name.into(),
         watching: true,
         fired,
-        last: (fired > 0).then_some(now - 7 * HOUR - 705),
+        last: (fired > 0).then_some(now.minus(7 * HOUR).minus(705)),
         ..TriggerStatus::default()
     };
     let blind = TriggerStatus {
@@ -146,19 +146,19 @@ pub(crate) fn ordinary(now: u64) -> DaemonStatus {
     DaemonStatus {
         version: "0.1.0".into(),
         pid: 4711,
-        started: now - 9 * DAY - 3 * HOUR,
-        at: now - 1,
+        started: now.minus(9 * DAY).minus(3 * HOUR),
+        at: now.minus(1),
         interval: Some(300),
         sentinel_interval: Some(30),
-        fine: Some(now - 42),
-        healthy_until: now + 900,
+        fine: Some(now.minus(42)),
+        healthy_until: now.plus(900),
         round: Some(RoundStatus {
-            at: now - 42,
+            at: now.minus(42),
             took_ms: 131,
             cause: "schedule".into(),
             fine: true,
         }),
-        next: Some(NextRound { at: now + 258, cause: "schedule".into() }),
+        next: Some(NextRound { at: now.plus(258), cause: "schedule".into() }),
         addresses: vec![v4, v6],
         records: vec![
             record("home.example.org", "A", "203.0.113.77", now),
@@ -182,7 +182,7 @@ pub(crate) fn ordinary(now: u64) -> DaemonStatus {
 }
 
 /// The same status with three kinds of problems.
-pub(crate) fn troubled(now: u64) -> DaemonStatus {
+pub(crate) fn troubled(now: Timestamp) -> DaemonStatus {
     let mut status = one_failing(now);
     status.records[3] = wrong(
         status.records[3].clone(),
@@ -194,11 +194,11 @@ pub(crate) fn troubled(now: u64) -> DaemonStatus {
     );
     status.config_mistake =
         Some("dynflare.toml:12: unknown key `pannel`; did you mean `panel`?".to_owned());
-    status.healthy_until = now - 60;
-    status.fine = Some(now - 25 * 60);
+    status.healthy_until = now.minus(60);
+    status.fine = Some(now.minus(25 * 60));
     let v6 = &mut status.addresses[1];
     v6.verdict = AddressVerdict::Split;
-    v6.agreed_at = Some(now - 25 * 60);
+    v6.agreed_at = Some(now.minus(25 * 60));
     v6.ballots = vec![
         said("ipify", "ipify", "2001:db8:77:1:21f:5bff:fe3c:9d02", 38),
         said("akamai", "Akamai", "2001:db8:99::7", 52),
@@ -212,7 +212,7 @@ pub(crate) fn troubled(now: u64) -> DaemonStatus {
         ),
     ];
     v6.recent.extend((0..5).map(|number| DetectionSummary {
-        at: now - 1500 + number * 300,
+        at: now.minus(1500).plus(number * 300),
         took_ms: 12_000,
         agreed: false,
     }));
@@ -221,32 +221,33 @@ pub(crate) fn troubled(now: u64) -> DaemonStatus {
 
 fn wrong(
     mut record: RecordStatus,
-    now: u64,
+    now: Timestamp,
     state: RecordState,
     cause: &str,
     hint: &str,
 ) -> RecordStatus {
     record.right = false;
-    record.since = now - 25 * 60;
+    record.since = now.minus(25 * 60);
     record.state = state;
     (record.cause, record.hint) = (Some(cause.into()), Some(hint.into()));
     record
 }
 
 /// One record whose provider rejects the token.
-pub(crate) fn one_failing(now: u64) -> DaemonStatus {
+pub(crate) fn one_failing(now: Timestamp) -> DaemonStatus {
     let mut status = ordinary(now);
     let refused = "the API token was rejected (HTTP 403, 9109 \"Invalid access token\")";
     let permit = "create a token with Zone.DNS:Edit for example.org: \
                   https://dash.cloudflare.com/profile/api-tokens";
     let failed = wrong(status.records[2].clone(), now, RecordState::Failed, refused, permit);
     let impact = Some(FailureImpact::RightAddress);
-    status.records[2] = RecordStatus { failures: 3, next_try: Some(now + 540), impact, ..failed };
+    status.records[2] =
+        RecordStatus { failures: 3, next_try: Some(now.plus(540)), impact, ..failed };
     status
 }
 
 /// A connection without IPv6: no service can be reached, and the records for it are skipped.
-pub(crate) fn without_ipv6(now: u64) -> DaemonStatus {
+pub(crate) fn without_ipv6(now: Timestamp) -> DaemonStatus {
     let mut status = ordinary(now);
     let v6 = &mut status.addresses[1];
     (v6.address, v6.since, v6.agreed_at) = (None, None, None);
@@ -265,7 +266,7 @@ pub(crate) fn without_ipv6(now: u64) -> DaemonStatus {
 }
 
 /// The connection has lost its IPv6 address a short time ago.
-pub(crate) fn with_lost_ipv6(now: u64) -> DaemonStatus {
+pub(crate) fn with_lost_ipv6(now: Timestamp) -> DaemonStatus {
     let mut status = without_ipv6(now);
     let before = ordinary(now);
     for (record, before) in status.records.iter_mut().zip(before.records) {
@@ -275,29 +276,29 @@ pub(crate) fn with_lost_ipv6(now: u64) -> DaemonStatus {
 }
 
 /// The first seconds of a daemon without history.
-pub(crate) fn starting(now: u64) -> DaemonStatus {
+pub(crate) fn starting(now: Timestamp) -> DaemonStatus {
     let mut status = ordinary(now);
     let records = status.records.into_iter().map(|record| RecordStatus {
         record: record.record,
         state: RecordState::New,
-        since: now - 2,
+        since: now.minus(2),
         ..RecordStatus::default()
     });
     status.records = records.collect();
     DaemonStatus {
         version: status.version,
-        started: now - 2,
-        at: now - 2,
+        started: now.minus(2),
+        at: now.minus(2),
         in_round: true,
         interval: Some(300),
-        healthy_until: now + 900,
+        healthy_until: now.plus(900),
         records: status.records,
         ..DaemonStatus::default()
     }
 }
 
 /// Twenty records at two providers, two uplinks, and long values.
-pub(crate) fn crowded(now: u64) -> DaemonStatus {
+pub(crate) fn crowded(now: Timestamp) -> DaemonStatus {
     let mut status = ordinary(now);
     for (number, address) in status.addresses.clone().into_iter().enumerate() {
         status.addresses[number].uplink = Some("fibre".into());
@@ -320,7 +321,7 @@ pub(crate) fn crowded(now: u64) -> DaemonStatus {
 }
 
 /// Every state that the page can show, with a name.
-pub(crate) fn all_states(now: u64) -> Vec<(&'static str, DaemonStatus)> {
+pub(crate) fn all_states(now: Timestamp) -> Vec<(&'static str, DaemonStatus)> {
     let invalid_config = "dynflare.toml:12: unknown key `pannel`; did you mean `panel`?";
     vec![
         ("up-to-date", ordinary(now)),
@@ -338,12 +339,12 @@ pub(crate) fn all_states(now: u64) -> Vec<(&'static str, DaemonStatus)> {
 }
 
 /// Two months of history with occasional address changes.
-pub(crate) fn past(now: u64) -> Vec<HistoryEvent> {
+pub(crate) fn past(now: Timestamp) -> Vec<HistoryEvent> {
     let changed = |ago: u64, name: &str, from: &str, to: &str| {
         let record = subject(name, if to.contains(':') { "AAAA" } else { "A" });
         let from = Some(Vec::from_iter((!from.is_empty()).then(|| from.into())));
         let details = HistoryEventDetails::Changed { from, to: vec![to.into()] };
-        HistoryEvent::new(now - ago, record, details)
+        HistoryEvent::new(now.minus(ago), record, details)
     };
     let v4 = ["203.0.113.5", "203.0.113.41", "203.0.113.5", "203.0.113.130", "203.0.113.77"];
     let mut news = Vec::new();
@@ -362,17 +363,22 @@ pub(crate) fn past(now: u64) -> Vec<HistoryEvent> {
         "2001:db8:77:1:21f:5bff:fe3c:9d02",
     ));
     let about = |ago: u64, details| {
-        HistoryEvent::new(now - ago, Some(subject("www.example.org", "A")), details)
+        HistoryEvent::new(now.minus(ago), Some(subject("www.example.org", "A")), details)
     };
     let cause = "the provider is not available (HTTP 503)".to_owned();
     news.push(about(
         3 * DAY,
-        HistoryEventDetails::Failing { times: 3, since: now - 3 * DAY - 720, cause, hint: None },
+        HistoryEventDetails::Failing {
+            times: 3,
+            since: now.minus(3 * DAY).minus(720),
+            cause,
+            hint: None,
+        },
     ));
     news.push(about(
         3 * DAY - 1_900,
         HistoryEventDetails::Recovered {
-            since: now - 3 * DAY - 720,
+            since: now.minus(3 * DAY).minus(720),
             skipped: false,
             left_alone: false,
         },
@@ -382,13 +388,13 @@ pub(crate) fn past(now: u64) -> Vec<HistoryEvent> {
 }
 
 /// The states of the overview's pictures, each with its name and its history.
-pub(crate) fn all_months(now: u64) -> Vec<(&'static str, DaemonStatus, Vec<HistoryEvent>)> {
+pub(crate) fn all_months(now: Timestamp) -> Vec<(&'static str, DaemonStatus, Vec<HistoryEvent>)> {
     let change = |days: u64, first_day: u64| {
         let address = |days: u64| vec![format!("203.0.113.{}", 77 + days)];
         let from = Some(if days == first_day { Vec::new() } else { address(days + 1) });
         let details = HistoryEventDetails::Changed { from, to: address(days) };
         HistoryEvent::new(
-            now - days * DAY - 7 * HOUR - 700,
+            now.minus(days * DAY).minus(7 * HOUR).minus(700),
             Some(subject("home.example.org", "A")),
             details,
         )
@@ -396,10 +402,13 @@ pub(crate) fn all_months(now: u64) -> Vec<(&'static str, DaemonStatus, Vec<Histo
     let daily = (0..=35).rev().map(|days| change(days, 35)).collect();
 
     let mut outage = past(now);
-    let recovery =
-        HistoryEventDetails::Recovered { since: now - 14 * DAY, skipped: false, left_alone: false };
+    let recovery = HistoryEventDetails::Recovered {
+        since: now.minus(14 * DAY),
+        skipped: false,
+        left_alone: false,
+    };
     outage.push(HistoryEvent::new(
-        now - 12 * DAY,
+        now.minus(12 * DAY),
         Some(subject("home.example.org", "A")),
         recovery,
     ));

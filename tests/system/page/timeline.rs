@@ -2,6 +2,7 @@
 //! with three bad days and a power cut.
 
 use crate::page::fixture::{Stage, now, ordinary, past};
+use dynflare_core::Timestamp;
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_testkit::browser::Browser;
 use serde_json::{Value, json};
@@ -70,13 +71,13 @@ const DAY: u64 = 24 * 60 * MINUTE;
 struct Month(Vec<HistoryEvent>);
 
 impl Month {
-    fn add(&mut self, at: u64, mut event: Value) {
+    fn add(&mut self, at: Timestamp, mut event: Value) {
         event["at"] = json!(at);
         self.0.push(serde_json::from_value(event).expect("an event"));
     }
 
     /// Adds an event for the record of this type of each hostname.
-    fn add_for(&mut self, rtype: &str, at: u64, event: &Value) {
+    fn add_for(&mut self, rtype: &str, at: Timestamp, event: &Value) {
         for name in HOSTNAMES {
             let mut event = event.clone();
             event["record"] = json!({ "account": "cloudflare", "name": name, "type": rtype });
@@ -85,11 +86,11 @@ impl Month {
     }
 
     /// Adds the events of a problem of both hostnames.
-    fn add_problem(&mut self, time: Range<u64>, key: &Value, cause: &str, outdated_for: u64) {
+    fn add_problem(&mut self, time: Range<Timestamp>, key: &Value, cause: &str, outdated_for: u64) {
         let since = time.start;
         let alarm =
             json!({ "kind": "failing", "key": key, "times": 3, "since": since, "cause": cause });
-        self.add_for("A", since + 2 * MINUTE, &alarm);
+        self.add_for("A", since.plus(2 * MINUTE), &alarm);
 
         let problem = json!({
             "kind": "problem", "key": key, "since": since, "cause": cause, "hostnames": HOSTNAMES,
@@ -100,37 +101,37 @@ impl Month {
     }
 
     /// Adds a new IPv4 address that was seen at one time, and published at another.
-    fn add_change(&mut self, seen: u64, published: u64, from: &str, to: &str) {
+    fn add_change(&mut self, seen: Timestamp, published: Timestamp, from: &str, to: &str) {
         self.add(seen, json!({ "kind": "address", "address": to, "previous": from }));
         self.add_for("A", published, &json!({ "kind": "changed", "from": [from], "to": [to] }));
     }
 }
 
-fn three_bad_days(now: u64) -> Vec<HistoryEvent> {
+fn three_bad_days(now: Timestamp) -> Vec<HistoryEvent> {
     let mut month = Month::default();
     for address in ["203.0.113.5", "2001:db8:77:1:21f:5bff:fe3c:9d02"] {
-        month.add(now - 29 * DAY, json!({ "kind": "address", "address": address }));
+        month.add(now.minus(29 * DAY), json!({ "kind": "address", "address": address }));
     }
 
-    let since = now - 22 * DAY;
-    let end = since + 45 * MINUTE;
+    let since = now.minus(22 * DAY);
+    let end = since.plus(45 * MINUTE);
     let cause = "this machine cannot reach the Internet";
     month.add_problem(since..end, &json!({ "kind": "connection" }), cause, 0);
     month.add_change(end, end, "203.0.113.5", "203.0.113.41");
 
-    let end = now - 14 * DAY;
+    let end = now.minus(14 * DAY);
     let key = json!({ "kind": "provider-outage", "account": "cloudflare" });
     let cause = "Cloudflare is temporarily unavailable";
-    month.add_problem(end - 91 * MINUTE..end, &key, cause, 26 * MINUTE);
-    month.add_change(end - 26 * MINUTE, end, "203.0.113.41", "203.0.113.9");
+    month.add_problem(end.minus(91 * MINUTE)..end, &key, cause, 26 * MINUTE);
+    month.add_change(end.minus(26 * MINUTE), end, "203.0.113.41", "203.0.113.9");
 
-    month.add(now - 9 * DAY, json!({ "kind": "gap", "since": now - 12 * DAY }));
+    month.add(now.minus(9 * DAY), json!({ "kind": "gap", "since": now.minus(12 * DAY) }));
 
-    let end = now - 5 * DAY;
+    let end = now.minus(5 * DAY);
     let key = json!({ "kind": "fault", "account": "cloudflare", "class": "denied" });
     let cause = "your Cloudflare token has expired";
-    month.add_problem(end - 1800 * MINUTE..end, &key, cause, 26 * MINUTE);
-    month.add_change(end - 26 * MINUTE, end, "203.0.113.9", "203.0.113.77");
+    month.add_problem(end.minus(1800 * MINUTE)..end, &key, cause, 26 * MINUTE);
+    month.add_change(end.minus(26 * MINUTE), end, "203.0.113.9", "203.0.113.77");
 
     month.0.sort_by_key(|event| event.at);
     month.0

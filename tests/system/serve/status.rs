@@ -2,6 +2,7 @@
 
 use crate::support::echo_server::get;
 use crate::support::status_pages::{Stage, snapshot};
+use dynflare_core::Timestamp;
 use dynflare_report::status::DaemonStatus;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::proxy::ReverseProxy;
@@ -20,7 +21,7 @@ fn promtool_accepts_the_metrics() {
     if !installed(&[PROMTOOL]) {
         return;
     }
-    for status in [snapshot(1_800_000_000), DaemonStatus::default()] {
+    for status in [snapshot(Timestamp::from_secs(1_800_000_000)), DaemonStatus::default()] {
         let mut promtool = Command::new(PROMTOOL)
             .args(["check", "metrics", "--extended"])
             .stdin(Stdio::piped())
@@ -30,7 +31,7 @@ fn promtool_accepts_the_metrics() {
             .expect("promtool starts");
         let page = metrics::page(
             &status,
-            1_800_000_000,
+            Timestamp::from_secs(1_800_000_000),
             dynflare_net::http_server::metrics::MetricsFormat::Prometheus,
         );
         promtool

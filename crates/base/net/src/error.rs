@@ -7,6 +7,7 @@ use crate::system::resolv_conf;
 use crate::system::resolv_conf::search_domain_hint;
 use crate::text::quantity::format_size;
 use crate::time::http_date;
+use dynflare_core::Timestamp;
 use dynflare_core::address::Family;
 use dynflare_core::address::is_local_address;
 use dynflare_core::fault::{Fault, FaultClass};
@@ -186,10 +187,10 @@ pub enum ServerCertificateError {
         http_date::format_utc_minutes(*now)
     )]
     Expired {
-        /// The end of its validity, in seconds since 1970.
-        end: u64,
-        /// This machine's time, in seconds since 1970.
-        now: u64,
+        /// The end of its validity.
+        end: Timestamp,
+        /// This machine's time.
+        now: Timestamp,
     },
     /// The certificate is not valid yet. In most cases, this machine's clock is wrong.
     #[error(
@@ -198,10 +199,10 @@ pub enum ServerCertificateError {
         http_date::format_utc_minutes(*now)
     )]
     NotYetValid {
-        /// The start of its validity, in seconds since 1970.
-        begin: u64,
-        /// This machine's time, in seconds since 1970.
-        now: u64,
+        /// The start of its validity.
+        begin: Timestamp,
+        /// This machine's time.
+        now: Timestamp,
     },
     /// Any other reason, with the message of the TLS library.
     #[error("is invalid: {0}")]
@@ -512,7 +513,10 @@ mod tests {
     fn a_wrong_clock_is_reported_and_the_request_is_retried() {
         let error = NetError::Certificate {
             name: "api.example.com".to_owned(),
-            reason: ServerCertificateError::NotYetValid { begin: 1_767_225_600, now: 60 },
+            reason: ServerCertificateError::NotYetValid {
+                begin: Timestamp::from_secs(1_767_225_600),
+                now: Timestamp::from_secs(60),
+            },
         };
         assert_eq!(
             error.to_string(),

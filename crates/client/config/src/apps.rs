@@ -14,6 +14,7 @@ use crate::discovery::{DiscoveryDomain, DiscoverySettings, PlatformSettings};
 use crate::records::record::RecordSettings;
 use crate::settings::Settings;
 use crate::values::diagnostic::Diagnostic;
+use dynflare_core::Timestamp;
 use dynflare_core::desired::app_rules::AppRules;
 use dynflare_core::desired::apps::{AppNames, AppNeed, AppRequest};
 use dynflare_core::failure::problem::ProblemEnd;
@@ -45,7 +46,7 @@ impl Settings {
 
     /// Forgets the excluded records that Dynflare has never written. If the user excludes a
     /// hostname because of a conflict, the status would otherwise keep showing that failure.
-    pub fn forget_excluded_records(&self, state: &mut SavedState, now: u64) {
+    pub fn forget_excluded_records(&self, state: &mut SavedState, now: Timestamp) {
         let Some(discovery) = &self.discovery else { return };
         let configured = self.configured_names();
         let is_obsolete = |key: &&AccountRrSetKey| {

@@ -1,5 +1,6 @@
 //! The clock of the daemon. The scheduler receives the time from here and reads no clock itself.
 
+use dynflare_core::Timestamp;
 use dynflare_core::pacing::{MonotonicTime, millis};
 use dynflare_core::scheduler::CurrentTime;
 use std::time::Duration;
@@ -9,12 +10,12 @@ use tokio::time::Instant;
 #[derive(Clone, Copy, Debug)]
 pub(super) struct DaemonClock {
     start: Instant,
-    wall: fn() -> u64,
+    wall: fn() -> Timestamp,
 }
 
 impl DaemonClock {
-    /// Starts the clock. `wall` returns the seconds since 1970-01-01 UTC.
-    pub(super) fn start(wall: fn() -> u64) -> Self {
+    /// Starts the clock. `wall` reads the system clock.
+    pub(super) fn start(wall: fn() -> Timestamp) -> Self {
         Self { start: Instant::now(), wall }
     }
 
@@ -32,9 +33,9 @@ impl DaemonClock {
     }
 
     /// The expected system time at a moment.
-    pub(super) fn wall_of(now: CurrentTime, moment: MonotonicTime) -> u64 {
+    pub(super) fn wall_of(now: CurrentTime, moment: MonotonicTime) -> Timestamp {
         let ahead = now.at.until(moment).as_secs();
         let behind = moment.until(now.at).as_secs();
-        now.wall.saturating_add(ahead).saturating_sub(behind)
+        now.wall.plus(ahead).minus(behind)
     }
 }

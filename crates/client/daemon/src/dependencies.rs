@@ -5,6 +5,7 @@ use crate::lease::Replica;
 use crate::service::ServiceManager;
 use crate::trigger::{Trigger, WatcherStates};
 use dynflare_config::Settings;
+use dynflare_core::Timestamp;
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::confirm;
 use dynflare_engine::state::StateHandle;
@@ -50,8 +51,8 @@ pub trait DaemonHost {
     /// Receives the start and end of each round.
     fn notify_round(&mut self, event: &RoundEvent);
 
-    /// When the host needs the status even if no round ends, in seconds since 1970-01-01 UTC.
-    fn next_report(&self) -> Option<u64> {
+    /// When the host needs the status even if no round ends.
+    fn next_report(&self) -> Option<Timestamp> {
         None
     }
 
@@ -84,8 +85,8 @@ pub struct DaemonDependencies {
     pub replica: Option<Replica>,
     /// The state of earlier runs.
     pub state: StateHandle,
-    /// Returns the seconds since 1970-01-01 UTC.
-    pub wall_clock: fn() -> u64,
+    /// Reads the system clock.
+    pub wall_clock: fn() -> Timestamp,
     /// The random seed for jitter and backoff.
     pub seed: u64,
 }

@@ -24,6 +24,7 @@ mod traefik;
 use api::PlatformApi;
 use async_trait::async_trait;
 use dynflare_config::{DiscoverySettings, PlatformSettings, RecordSettings, Settings};
+use dynflare_core::Timestamp;
 use dynflare_core::desired::TakeoverPolicy;
 use dynflare_core::desired::apps::{
     AppNameList, AppNeed, PlatformAnswer, PlatformProcess, RequestedName,
@@ -168,11 +169,11 @@ pub(crate) struct ListingNotes {
 
 /// Notes the last answers of all platforms in the saved state, and returns a message for each
 /// problem and each app that has stopped. Each answer has the identifier of its platform, and its
-/// time in seconds since 1970-01-01 UTC.
+/// time.
 pub(crate) fn note_listings(
     settings: &Settings,
     state: &mut SavedState,
-    listings: &[(&str, &AppListing, u64)],
+    listings: &[(&str, &AppListing, Timestamp)],
 ) -> ListingNotes {
     let Some(discovery) = &settings.discovery else { return ListingNotes::default() };
     let redirected = listings.iter().flat_map(|(_, listing, _)| listing.redirected_names());

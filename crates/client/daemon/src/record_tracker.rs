@@ -14,6 +14,7 @@ mod warnings;
 
 use crate::translate;
 use dynflare_config::RecordSettings;
+use dynflare_core::Timestamp;
 use dynflare_core::decision::PUBLICATION_TIME;
 use dynflare_core::desired::DesiredRrSet;
 use dynflare_core::desired::record_policy::GraceState;
@@ -48,7 +49,7 @@ const DELAY_NOTIFICATION_INTERVAL: u64 = 60 * 60;
 /// the record.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct SavedWrite {
-    at: Option<u64>,
+    at: Option<Timestamp>,
     values: Vec<String>,
 }
 
@@ -74,7 +75,7 @@ pub(super) struct RecordTracker {
     /// Whether the provider has refused them for certain.
     is_denied: bool,
     /// The end of its wait, unless the scheduler can end that earlier.
-    pub(super) not_before: Option<u64>,
+    pub(super) not_before: Option<Timestamp>,
     /// Whether the last attempt has failed, because the address could not be found or published.
     pub(super) delays_address: bool,
     pub(super) impact: ImpactTracker,
@@ -93,14 +94,14 @@ pub(super) struct RecordTracker {
     /// name a different server each time.
     reported: Option<(&'static str, Option<FaultClass>, bool)>,
     /// Since when the log has a problem of this record without its end.
-    logged_problem_since: Option<u64>,
+    logged_problem_since: Option<Timestamp>,
     /// The answers of the sources when the record was last found not to be up to date. Empty while
     /// it is.
     ballots: Vec<StoredBallot>,
 }
 
 /// The status of a record that was not checked.
-fn unchecked_status(record: &RecordSettings, state: RecordState, now: u64) -> RecordStatus {
+fn unchecked_status(record: &RecordSettings, state: RecordState, now: Timestamp) -> RecordStatus {
     RecordStatus {
         record: record.identity(),
         state,
@@ -115,7 +116,11 @@ fn unchecked_status(record: &RecordSettings, state: RecordState, now: u64) -> Re
 }
 
 /// The status of a paused record, with the values of its last update.
-pub(super) fn paused_status(record: &RecordSettings, state: &SavedState, now: u64) -> RecordStatus {
+pub(super) fn paused_status(
+    record: &RecordSettings,
+    state: &SavedState,
+    now: Timestamp,
+) -> RecordStatus {
     let record_key = record.account_rrset_key();
     RecordStatus {
         values: state.published(&record_key).map(<[String]>::to_vec),
@@ -127,7 +132,7 @@ pub(super) fn paused_status(record: &RecordSettings, state: &SavedState, now: u6
 
 impl RecordTracker {
     /// Tracks a configured record. `previous` is its tracker in the previous configuration.
-    pub(super) fn new(record: &RecordSettings, previous: Option<Self>, now: u64) -> Self {
+    pub(super) fn new(record: &RecordSettings, previous: Option<Self>, now: Timestamp) -> Self {
         let status = unchecked_status(record, RecordState::New, now);
         let Some(mut previous) = previous else { return Self { status, ..Self::default() } };
         previous.status.app = status.app;
@@ -196,7 +201,7 @@ impl RecordTracker {
     pub(super) fn note_outcome(
         &mut self,
         event: &RecordEvent,
-        now: u64,
+        now: Timestamp,
         cleaner: &Cleaner,
     ) -> bool {
         let status = &mut self.status;
@@ -263,7 +268,7 @@ impl RecordTracker {
     }
 
     /// When the logged problem has started, if it is over. Returns this only once.
-    pub(super) fn take_ended_problem(&mut self) -> Option<u64> {
+    pub(super) fn take_ended_problem(&mut self) -> Option<Timestamp> {
         self.logged_problem_since.take_if(|_| self.status.cause.is_none())
     }
 
@@ -273,7 +278,7 @@ impl RecordTracker {
         &mut self,
         event: &RecordEvent,
         state: &mut SavedState,
-        now: u64,
+        now: Timestamp,
         cleaner: &Cleaner,
     ) -> Vec<HistoryEvent> {
         let record_key = event.account_rrset_key();
@@ -318,7 +323,7 @@ impl RecordTracker {
         if must_wait
             && details
                 .delay_notified
-                .is_none_or(|at| at.abs_diff(now) >= DELAY_NOTIFICATION_INTERVAL)
+                .is_none_or(|at| at.distance(now) >= DELAY_NOTIFICATION_INTERVAL)
         {
             details.delay_notified = Some(now);
             news.extend(explanation.clone().map(|why| why.stored(true)));
@@ -343,7 +348,7 @@ impl RecordTracker {
     }
 
     /// Notes whether the record is outdated, and what follows from that for monitors.
-    fn note_impact(&mut self, event: &RecordEvent, state: &SavedState, now: u64) {
+    fn note_impact(&mut self, event: &RecordEvent, state: &SavedState, now: Timestamp) {
         let key = event.account_rrset_key();
         // The details have what was read last during this failure. They shorten long texts.
         let known_values =
@@ -372,11 +377,11 @@ impl RecordTracker {
         let incident = state.incidents.of(key).filter(|incident| !incident.is_repaired);
         let starts = incident.map(|incident| incident.since).into_iter();
         self.status.since =
-            starts.chain(state.outdated_warning_time(key)).fold(self.status.since, u64::min);
+            starts.chain(state.outdated_warning_time(key)).fold(self.status.since, Timestamp::min);
     }
 
     /// Notes that the public address has changed since the last result of a failing record.
-    pub(super) fn note_new_address(&mut self, previous: IpAddr, address: IpAddr, now: u64) {
+    pub(super) fn note_new_address(&mut self, previous: IpAddr, address: IpAddr, now: Timestamp) {
         self.impact.note_new_address(now);
 
         // With `host_id`, only the next result shows the address of the record.
@@ -426,18 +431,18 @@ impl RecordTracker {
 
     /// When a failure of this record makes the daemon unhealthy, if that is sooner than for any
     /// failed check.
-    pub(super) fn healthy_until(&self) -> Option<u64> {
+    pub(super) fn healthy_until(&self) -> Option<Timestamp> {
         // Waiting does not help against refused credentials.
         if self.is_denied {
-            return Some(0);
+            return Some(Timestamp::EPOCH);
         }
-        Some(self.impact.first_outdated()?.saturating_add(PUBLICATION_TIME))
+        Some(self.impact.first_outdated()?.plus(PUBLICATION_TIME))
     }
 
     /// The event for the start of an incident. `details` receives its cause.
     pub(super) fn incident_event(
         &self,
-        at: u64,
+        at: Timestamp,
         details: impl FnOnce(String) -> HistoryEventDetails,
     ) -> HistoryEvent {
         let cause = self.status.cause.clone().unwrap_or_default();
@@ -475,7 +480,7 @@ impl RecordTracker {
     }
 
     /// The event for the end of an incident.
-    pub(super) fn recovery_event(&self, at: u64, since: u64) -> HistoryEvent {
+    pub(super) fn recovery_event(&self, at: Timestamp, since: Timestamp) -> HistoryEvent {
         let left_alone = self.status.state == RecordState::LeftAlone;
         let skipped = left_alone
             || matches!(
@@ -498,11 +503,11 @@ impl RecordTracker {
     }
 
     /// The end of a problem for the history, if no recovery reports it.
-    pub(super) fn silent_end_event(&self, at: u64, since: u64) -> HistoryEvent {
+    pub(super) fn silent_end_event(&self, at: Timestamp, since: Timestamp) -> HistoryEvent {
         self.end_event(at, HistoryEventDetails::Ended { since, reason: ProblemEnd::Resolved })
     }
 
-    fn end_event(&self, at: u64, details: HistoryEventDetails) -> HistoryEvent {
+    fn end_event(&self, at: Timestamp, details: HistoryEventDetails) -> HistoryEvent {
         let outdated_for = details.ended_since().and(NonZeroU64::new(self.outdated_seconds));
         HistoryEvent { outdated_for, ..HistoryEvent::new(at, self.status.record.clone(), details) }
     }

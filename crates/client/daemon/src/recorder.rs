@@ -13,6 +13,7 @@ use crate::translate;
 use crate::trigger::{SentinelAnswer, TriggerKind, sentinel};
 use dynflare_config::calendar::Schedule;
 use dynflare_config::{RecordSettings, Settings};
+use dynflare_core::Timestamp;
 use dynflare_core::decision::PUBLICATION_TIME;
 use dynflare_core::failure::problem::ProblemKey;
 use dynflare_core::quorum::Opinion;
@@ -139,7 +140,7 @@ impl Recorder {
         settings: &Settings,
         setup: &RoundSetup,
         state: &SavedState,
-        now: u64,
+        now: Timestamp,
     ) {
         self.daemon.interval = match settings.schedule.value {
             Schedule::Every(interval) => Some(interval.as_secs()),
@@ -183,7 +184,7 @@ impl Recorder {
         index: usize,
         event: &RecordEvent,
         state: &mut SavedState,
-        now: u64,
+        now: Timestamp,
         cleaner: &Cleaner,
     ) -> RecordNews {
         let counters = &mut self.daemon.counters;
@@ -271,7 +272,7 @@ impl Recorder {
         &mut self,
         path: &DetectionPath,
         answer: SentinelAnswer,
-        asked: u64,
+        asked: Timestamp,
     ) {
         // A check may have found the address while the question was waiting for its timeout.
         let is_about_known_address = self.addresses.get(path).is_some_and(|status| {
@@ -288,7 +289,12 @@ impl Recorder {
     }
 
     /// Stores the result of a detection.
-    pub(super) fn note_detection(&mut self, report: &DetectionReport, now: u64, cleaner: &Cleaner) {
+    pub(super) fn note_detection(
+        &mut self,
+        report: &DetectionReport,
+        now: Timestamp,
+        cleaner: &Cleaner,
+    ) {
         let agreed = report.verdict().outcome.agreed();
         // It is no fault of the sources that this machine lacks an address family.
         let has_route = !report.detection.has_no_route();
@@ -320,7 +326,7 @@ impl Recorder {
     }
 
     /// Stores a detection of the public address, and what it means for the failing records.
-    fn note_public_address(&mut self, report: &DetectionReport, now: u64, cleaner: &Cleaner) {
+    fn note_public_address(&mut self, report: &DetectionReport, now: Timestamp, cleaner: &Cleaner) {
         let status = self.addresses.entry(report.path()).or_default();
         let previous = status.address;
         status.note_detection(report, now, cleaner);
@@ -346,10 +352,10 @@ impl Recorder {
 
     /// When the first record has been failing for five minutes because of its address. An earlier
     /// process may have seen the start.
-    fn failure_ping_at(&self) -> Option<u64> {
+    fn failure_ping_at(&self) -> Option<Timestamp> {
         let failing = self.records.iter().enumerate().filter(|(_, record)| record.delays_address);
         let starts = failing.filter_map(|(index, _)| Some(self.scheduler.incident(index)?.since));
-        Some(starts.min()?.saturating_add(PUBLICATION_TIME))
+        Some(starts.min()?.plus(PUBLICATION_TIME))
     }
 
     /// Creates the status report.
@@ -374,7 +380,7 @@ impl Recorder {
                 .records
                 .iter()
                 .filter_map(RecordTracker::healthy_until)
-                .fold(scheduler.healthy_until(), u64::min),
+                .fold(scheduler.healthy_until(), Timestamp::min),
             failure_ping_at: self.failure_ping_at(),
             next: next.map(|(at, cause)| NextRound {
                 at: DaemonClock::wall_of(now, at),

@@ -33,6 +33,7 @@ use crate::sign_of_life::{self, SignOfLife};
 use crate::trigger::{Sentinel, SentinelAnswer, Trigger};
 use apps::AppReports;
 use dynflare_config::{RecordSettings, Settings};
+use dynflare_core::Timestamp;
 use dynflare_core::name::DomainName;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::scheduler::{
@@ -77,8 +78,8 @@ enum BackgroundOutcome {
     SentinelAnswered {
         path: DetectionPath,
         answer: SentinelAnswer,
-        /// When the question was sent, in seconds since 1970-01-01 UTC.
-        asked: u64,
+        /// When the question was sent.
+        asked: Timestamp,
     },
     /// The address, while there are no records.
     Detected(Box<DetectionReport>),
@@ -87,7 +88,7 @@ enum BackgroundOutcome {
     PermissionsRead(String, Box<CredentialPermissions>),
     /// A platform may still not answer.
     OutageHasLasted {
-        since: u64,
+        since: Timestamp,
     },
     /// The loop does not have to react.
     None,
@@ -166,8 +167,8 @@ pub(super) struct Daemon {
     logged_addresses: other_addresses::LoggedAddresses,
     /// The domains whose note about forwarded HTTPS records has been logged.
     forwarded_domains: BTreeSet<DomainName>,
-    /// When each account's credential is checked next, in seconds since 1970-01-01 UTC.
-    credential_checks: BTreeMap<String, u64>,
+    /// When each account's credential is checked next.
+    credential_checks: BTreeMap<String, Timestamp>,
     running: Option<RoundTask>,
     /// Whether a new status must be sent to the receiver of round events.
     round_report_due: bool,

@@ -1,10 +1,10 @@
 //! Finds the times in which the daemon did not run.
 //!
 //! An idle daemon saves nothing, so three days without power would look like three good days. The
-//! daemon therefore sets the modification time of one file every hour. If that time is more than two
-//! hours old, the machine was off or asleep, or the daemon was stopped. All times are in seconds
-//! since 1970-01-01 UTC.
+//! daemon therefore sets the modification time of one file every hour. If that time is more than
+//! two hours old, the machine was off or asleep, or the daemon was stopped.
 
+use dynflare_core::Timestamp;
 use dynflare_core::failure::problem::{EARLIEST_TIME, GAP_TIME};
 use dynflare_net::files::atomic_file::open_lock;
 use std::io;
@@ -25,25 +25,29 @@ const OWN_RUN_TIME: u64 = INTERVAL.as_secs() + 5 * 60;
 pub(crate) struct SignOfLife {
     path: PathBuf,
     /// When this process has last tried to give one.
-    last_attempt: Option<u64>,
+    last_attempt: Option<Timestamp>,
     /// The latest sign that this process has seen. After a start, the clock can be months behind
     /// until the network is up, and its correction is no gap.
-    latest: u64,
+    latest: Timestamp,
 }
 
 impl SignOfLife {
     pub(crate) fn new(state_dir: &Path) -> Self {
-        Self { path: state_dir.join(FILE_NAME), last_attempt: None, latest: 0 }
+        Self { path: state_dir.join(FILE_NAME), last_attempt: None, latest: Timestamp::EPOCH }
     }
 
-    pub(crate) fn is_due(&self, now: u64) -> bool {
-        let is_old = |at: u64| at.abs_diff(now) >= INTERVAL.as_secs();
+    pub(crate) fn is_due(&self, now: Timestamp) -> bool {
+        let is_old = |at: Timestamp| at.distance(now) >= INTERVAL.as_secs();
         now >= EARLIEST_TIME && self.last_attempt.is_none_or(is_old)
     }
 
     /// Gives a sign. Returns the start of the gap that has just ended, if there was one. `last_run`
     /// is the time of the last update check that the state directory knows.
-    pub(crate) fn give(&mut self, last_run: Option<u64>, now: u64) -> Option<u64> {
+    pub(crate) fn give(
+        &mut self,
+        last_run: Option<Timestamp>,
+        now: Timestamp,
+    ) -> Option<Timestamp> {
         if now < EARLIEST_TIME {
             return None;
         }
@@ -56,18 +60,19 @@ impl SignOfLife {
 
         let previous = previous?;
         let last_run = last_run.filter(|at| *at <= now).unwrap_or(previous);
-        let has_cron_job = last_run.saturating_sub(previous) > OWN_RUN_TIME;
+        let has_cron_job = last_run.since(previous) > OWN_RUN_TIME;
         let start = previous.max(last_run);
-        (!has_cron_job && now.saturating_sub(start) > GAP_TIME).then_some(start)
+        (!has_cron_job && now.since(start) > GAP_TIME).then_some(start)
     }
 
-    fn read(&self) -> Option<u64> {
+    fn read(&self) -> Option<Timestamp> {
         let modified = self.path.metadata().and_then(|metadata| metadata.modified()).ok()?;
-        Some(modified.duration_since(SystemTime::UNIX_EPOCH).ok()?.as_secs())
+        Some(Timestamp::from_secs(modified.duration_since(SystemTime::UNIX_EPOCH).ok()?.as_secs()))
     }
 
-    fn write(&self, now: u64) -> io::Result<()> {
-        open_lock(&self.path)?.set_modified(SystemTime::UNIX_EPOCH + Duration::from_secs(now))
+    fn write(&self, now: Timestamp) -> io::Result<()> {
+        open_lock(&self.path)?
+            .set_modified(SystemTime::UNIX_EPOCH + Duration::from_secs(now.as_secs()))
     }
 }
 
@@ -76,8 +81,8 @@ mod tests {
     use super::*;
 
     const HOUR: u64 = 3600;
-    const START: u64 = 1_800_000_000;
-    const LATER: u64 = START + 72 * HOUR;
+    const START: Timestamp = Timestamp::from_secs(1_800_000_000);
+    const LATER: Timestamp = START.plus(72 * HOUR);
 
     /// A state directory whose daemon has given its last sign at `START`.
     fn after_power_cut() -> (tempfile::TempDir, SignOfLife) {
@@ -91,26 +96,26 @@ mod tests {
     #[test]
     fn only_more_than_two_hours_without_a_sign_or_a_cron_job_are_a_gap() {
         for (last_run, now, expected) in [
-            (None, START + 2 * HOUR, None),
-            (None, START + 2 * HOUR + 1, Some(START)),
-            (Some(START - HOUR), LATER, Some(START)),
-            (Some(START + 600), LATER, Some(START + 600)),
-            (Some(START + 24 * HOUR), LATER, None),
+            (None, START.plus(2 * HOUR), None),
+            (None, START.plus(2 * HOUR).plus(1), Some(START)),
+            (Some(START.minus(HOUR)), LATER, Some(START)),
+            (Some(START.plus(600)), LATER, Some(START.plus(600))),
+            (Some(START.plus(24 * HOUR)), LATER, None),
         ] {
             let (_folder, mut sign) = after_power_cut();
-            assert_eq!(sign.give(last_run, now), expected, "{last_run:?}, {now}");
-            assert!(!sign.is_due(now + HOUR - 1) && sign.is_due(now + HOUR));
+            assert_eq!(sign.give(last_run, now), expected, "{last_run:?}, {now:?}");
+            assert!(!sign.is_due(now.plus(HOUR - 1)) && sign.is_due(now.plus(HOUR)));
         }
     }
 
     #[test]
     fn a_clock_that_is_wrong_after_the_start_does_not_move_the_gap() {
-        for wrong_time in [30, EARLIEST_TIME + HOUR] {
+        for wrong_time in [Timestamp::from_secs(30), EARLIEST_TIME.plus(HOUR)] {
             let (_folder, mut sign) = after_power_cut();
             assert_eq!(sign.give(None, wrong_time), None);
 
             assert!(sign.is_due(LATER));
-            assert_eq!(sign.give(None, LATER), Some(START), "{wrong_time}");
+            assert_eq!(sign.give(None, LATER), Some(START), "{wrong_time:?}");
         }
     }
 
@@ -121,6 +126,6 @@ mod tests {
         std::fs::create_dir(&path).expect("an own folder");
 
         let created = SignOfLife::new(folder.path()).read().expect("a time").max(START);
-        assert_eq!(SignOfLife::new(folder.path()).give(None, created + 72 * HOUR), None);
+        assert_eq!(SignOfLife::new(folder.path()).give(None, created.plus(72 * HOUR)), None);
     }
 }

@@ -5,6 +5,7 @@ use crate::record_tracker::{RecordTracker, has_notified_incident};
 use crate::recorder::{Recorder, alarms};
 use crate::translate;
 use dynflare_config::Settings;
+use dynflare_core::Timestamp;
 use dynflare_core::pacing::MonotonicTime;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::scheduler::{CurrentTime, DaemonEvent, RoundReport};
@@ -33,14 +34,13 @@ pub struct SingleRunOutcome {
     pub has_urgent_failure: bool,
 }
 
-/// Evaluates a run, and updates its saved state for the next one. `now` is in seconds since
-/// 1970-01-01 UTC.
+/// Evaluates a run, and updates its saved state for the next one.
 pub fn evaluate_single_run(
     settings: &Settings,
     setup: &RoundSetup,
     records: &[RecordEvent],
     state: &mut SavedState,
-    now: u64,
+    now: Timestamp,
     cleaner: &Cleaner,
 ) -> SingleRunOutcome {
     let now = CurrentTime { at: MonotonicTime::START, wall: now };

@@ -47,6 +47,7 @@ pub use address::vote_scope::VoteScope;
 use address::{breakers, detours};
 use context::RoundContext;
 use desired::evidence::UplinkSelector;
+use dynflare_core::Timestamp;
 use dynflare_core::quorum::uplink::UplinkHistory;
 pub use input::sightings::{DnsSighting, DnsSightings};
 pub use input::unsaved_failures::UnsavedFailures;
@@ -61,8 +62,8 @@ pub use write_only::is_gone_without_witness;
 
 /// The result of a round.
 pub struct RoundOutcome {
-    /// When the round began, in seconds since 1970-01-01 UTC.
-    pub started: u64,
+    /// When the round began.
+    pub started: Timestamp,
     /// The outcomes of the records, in the order of the input.
     pub records: Vec<RecordEvent>,
     /// The results of the detections: those of the pool first, and IPv4 before IPv6.
@@ -206,7 +207,7 @@ fn note_detections(
 
 /// Saves what a detection showed about its uplink. The result of a detour that is held back shows
 /// nothing.
-fn note_uplink(history: &mut UplinkHistory, report: &DetectionReport, now: u64) {
+fn note_uplink(history: &mut UplinkHistory, report: &DetectionReport, now: Timestamp) {
     let Some(uplink) = &report.uplink else { return };
     if report.is_held() && report.has_result() {
         return;

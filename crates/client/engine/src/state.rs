@@ -9,6 +9,7 @@
 
 use crate::config_lock::{ConfigGuard, ConfigLock};
 use crate::state_file::{StateFile, StateFileWarning};
+use dynflare_core::Timestamp;
 use dynflare_core::fault::Fault;
 use dynflare_core::saved_state::SavedState;
 use dynflare_net::BoxFuture;
@@ -225,7 +226,7 @@ impl StateHandle {
 
     /// Writes the file at the end of a single run, and returns its last error. Delayed saves then
     /// write nothing.
-    pub fn finish_run(&self, now: u64) -> Option<StateFileWarning> {
+    pub fn finish_run(&self, now: Timestamp) -> Option<StateFileWarning> {
         // No round waits for the state any more, so it need not be copied.
         self.write_file(|file| file.save_after_run(&self.lock(), now));
         *self.shared.file.lock() = None;
@@ -283,7 +284,11 @@ mod tests {
     }
 
     fn publish(state: &StateHandle, name: &str) {
-        state.lock().note_published(&key(name), &["203.0.113.7".to_owned()], 1_800_000_000);
+        state.lock().note_published(
+            &key(name),
+            &["203.0.113.7".to_owned()],
+            Timestamp::from_secs(1_800_000_000),
+        );
     }
 
     /// Which of the names are in the file.

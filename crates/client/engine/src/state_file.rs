@@ -6,6 +6,7 @@
 //! cannot be read, or that a newer version has written, is never changed. As soon as it can be
 //! read, new changes are added to it.
 
+use dynflare_core::Timestamp;
 use dynflare_core::saved_state::SavedState;
 use dynflare_net::error::plain_os_error_text;
 use dynflare_net::files::atomic_file;
@@ -208,7 +209,7 @@ impl StateFile {
     pub fn save_after_run(
         &mut self,
         saved_state: &SavedState,
-        now: u64,
+        now: Timestamp,
     ) -> Option<StateFileWarning> {
         match (&self.base, self.path.parent()) {
             (Some(base), Some(directory)) if idle::is_idle(base, saved_state, now) => {

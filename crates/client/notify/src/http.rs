@@ -6,6 +6,7 @@
 use crate::channel::{NotificationChannel, NotificationJob, Ping};
 use crate::message::NotificationMessage;
 use async_trait::async_trait;
+use dynflare_core::Timestamp;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::pacing::{MonotonicTime, RequestBudget};
 use dynflare_net::http::{Client, HttpRequest};
@@ -127,7 +128,7 @@ impl HttpChannel {
             Ping::Started => String::new(),
             Ping::Succeeded => "OK".to_owned(),
             Ping::Failed(cause) => truncate(cause),
-            Ping::Test => NotificationMessage::test(0).text,
+            Ping::Test => NotificationMessage::test(Timestamp::EPOCH).text,
         };
         let value = |name: &str| (name == "text").then(|| Substitution::Text(text.clone()));
         let (base, path) = BaseUrl::split(&self.setting("ping_url")?).map_err(invalid_request)?;

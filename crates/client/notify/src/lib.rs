@@ -59,6 +59,7 @@ use alarm_log::AlarmState;
 use channel::{NotificationChannel, NotificationJob, Ping};
 use context::CheckContext;
 use delivery_task::DeliveryTask;
+use dynflare_core::Timestamp;
 use dynflare_core::fault::Fault;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::event_kind::HistoryEventKind;
@@ -464,7 +465,7 @@ fn open_channel(
 pub async fn test(
     targets: &BTreeMap<String, NotificationSettings>,
     network: &Network,
-    now: u64,
+    now: Timestamp,
 ) -> Vec<(String, Result<(), Fault>)> {
     let message = Arc::new(NotificationMessage::test(now));
     let mut tasks = JoinSet::new();

@@ -6,6 +6,7 @@
 //! them. It is only written if a result changes.
 
 use crate::failure;
+use dynflare_core::Timestamp;
 use dynflare_core::fault::Fault;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::fault_cause;
@@ -75,8 +76,8 @@ struct MessageLoss {
     /// Dynflare does not know.
     cause: String,
     hint: Option<String>,
-    /// The first failure with this cause, in seconds since 1970-01-01 UTC.
-    since: u64,
+    /// The first failure with this cause.
+    since: Timestamp,
     is_temporary: bool,
     /// Whether the other targets were notified.
     is_reported: bool,
@@ -86,8 +87,8 @@ struct MessageLoss {
 }
 
 impl MessageLoss {
-    fn has_expired(&self, now: u64) -> bool {
-        self.is_temporary && now.abs_diff(self.since) >= TEMPORARY_WARNING
+    fn has_expired(&self, now: Timestamp) -> bool {
+        self.is_temporary && now.distance(self.since) >= TEMPORARY_WARNING
     }
 
     /// Whether a newer loss tells the user more than this one.
@@ -127,15 +128,14 @@ impl MessageLosses {
         }
     }
 
-    /// The warning about a target, if it has lost a message. `now` is in seconds since 1970-01-01
-    /// UTC.
-    pub fn warning(&self, target: &str, now: u64) -> Option<DaemonProblem> {
+    /// The warning about a target, if it has lost a message.
+    pub fn warning(&self, target: &str, now: Timestamp) -> Option<DaemonProblem> {
         let loss = self.content.targets.get(target);
         Some(loss.filter(|loss| !loss.has_expired(now))?.problem(target))
     }
 
     /// The warnings about all targets of the last configuration.
-    pub fn warnings(&self, now: u64) -> Vec<DaemonProblem> {
+    pub fn warnings(&self, now: Timestamp) -> Vec<DaemonProblem> {
         let targets = self.content.targets.iter().filter(|(_, loss)| !loss.is_removed);
         targets.filter_map(|(target, _)| self.warning(target, now)).collect()
     }
@@ -161,7 +161,7 @@ impl MessageLosses {
         kind: &ChannelKind,
         fault: &Fault,
         cleaner: &Cleaner,
-        now: u64,
+        now: Timestamp,
     ) -> bool {
         // A program that has run has received the message. Many scripts end with an error for
         // events that they ignore.
@@ -192,11 +192,11 @@ impl MessageLosses {
         &mut self,
         target: &str,
         kind: &ChannelKind,
-        now: u64,
+        now: Timestamp,
     ) -> Option<HistoryEvent> {
         let wait = if kind.purpose == ChannelPurpose::Pings { LASTING_PING_REFUSAL } else { 0 };
         let is_lasting =
-            |loss: &&mut MessageLoss| !loss.is_temporary && now.abs_diff(loss.since) >= wait;
+            |loss: &&mut MessageLoss| !loss.is_temporary && now.distance(loss.since) >= wait;
 
         let is_new = self.change(|content| {
             if let Some(loss) = content.targets.get_mut(target).filter(is_lasting) {

@@ -90,7 +90,7 @@ impl MailChannel {
             .from(from.clone())
             .subject(&message.title)
             .message_id(Some(id))
-            .date(UNIX_EPOCH + Duration::from_secs(message.at))
+            .date(UNIX_EPOCH + Duration::from_secs(message.at.as_secs()))
             .raw_header(header("Auto-Submitted", "auto-generated"));
         if message.is_urgent {
             mail = mail.raw_header(header("Importance", "high"));

@@ -4,6 +4,7 @@
 //! cause. People also get changes and recoveries together, in [their own words](for_people).
 
 use crate::context::{CheckContext, family_of};
+use dynflare_core::Timestamp;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::event_kind::HistoryEventKind;
 use dynflare_messages::problem::hint_text;
@@ -23,8 +24,8 @@ mod wording;
 pub struct NotificationMessage {
     /// A unique identifier: 32 hexadecimal digits, the same for all attempts.
     pub id: String,
-    /// When it happened, in seconds since 1970-01-01 UTC.
-    pub at: u64,
+    /// When it happened.
+    pub at: Timestamp,
     /// The kind of the event, or `test`.
     pub kind: &'static str,
     /// The title: a few words.
@@ -168,7 +169,7 @@ impl NotificationMessage {
     }
 
     /// A test message.
-    pub fn test(now: u64) -> Self {
+    pub fn test(now: Timestamp) -> Self {
         Self {
             id: random_id(),
             at: now,
@@ -248,7 +249,7 @@ impl NotificationMessage {
         };
         Some(match name {
             "account" => record.account,
-            "at" => self.at.to_string(),
+            "at" => self.at.as_secs().to_string(),
             "cause" => {
                 self.events.first().and_then(|event| event.details.cause()).unwrap_or("").to_owned()
             }

@@ -212,18 +212,19 @@ impl NotificationQueue {
 mod tests {
     use super::super::channel::Ping;
     use super::*;
+    use dynflare_core::Timestamp;
     use dynflare_messages::clean::Cleaner;
     use dynflare_messages::record::RecordIdentity;
     use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
     use tokio::time::sleep_until;
 
     fn message(number: u64) -> NotificationJob {
-        NotificationJob::Message(Arc::new(NotificationMessage::test(number)))
+        NotificationJob::Message(Arc::new(NotificationMessage::test(Timestamp::from_secs(number))))
     }
 
     fn timestamp(job: &NotificationJob) -> Option<u64> {
         match job {
-            NotificationJob::Message(message) => Some(message.at),
+            NotificationJob::Message(message) => Some(message.at.as_secs()),
             NotificationJob::Ping(_) | NotificationJob::RecordStates(_) => None,
         }
     }
@@ -299,9 +300,12 @@ mod tests {
     fn recovered(name: &str) -> NotificationMessage {
         let record =
             RecordIdentity { account: "cloudflare".into(), name: name.into(), rtype: "A".into() };
-        let details =
-            HistoryEventDetails::Recovered { since: 1, skipped: false, left_alone: false };
-        let event = HistoryEvent::new(100, record, details);
+        let details = HistoryEventDetails::Recovered {
+            since: Timestamp::from_secs(1),
+            skipped: false,
+            left_alone: false,
+        };
+        let event = HistoryEvent::new(Timestamp::from_secs(100), record, details);
         NotificationMessage::of(&event, &Cleaner::default())
     }
 

@@ -1,6 +1,7 @@
 //! Keeps people from getting the same address again and again while another client keeps replacing
 //! it. A warning reports that, and the history and programs still get every change.
 
+use dynflare_core::Timestamp;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use std::collections::BTreeMap;
@@ -13,7 +14,7 @@ const QUIET_TIME: u64 = 2 * 60 * 60;
 pub(crate) struct RecentChanges(BTreeMap<RecordIdentity, RecentChange>);
 
 struct RecentChange {
-    at: u64,
+    at: Timestamp,
     values: Vec<String>,
     is_correction: bool,
 }
@@ -22,7 +23,7 @@ impl RecentChanges {
     /// These events without the corrections that follow another one to the same values.
     pub(crate) fn news<'e>(&mut self, events: &'e [HistoryEvent]) -> Vec<&'e HistoryEvent> {
         if let Some(latest) = events.last() {
-            self.0.retain(|_, change| change.at.abs_diff(latest.at) < QUIET_TIME);
+            self.0.retain(|_, change| change.at.distance(latest.at) < QUIET_TIME);
         }
         events.iter().filter(|event| self.note(event)).collect()
     }
@@ -61,7 +62,13 @@ mod tests {
 
         let counts = changes.map(|(at, value)| {
             let details = HistoryEventDetails::Changed { from: None, to: vec![value.to_owned()] };
-            recent.news(&[HistoryEvent::new(at, RecordIdentity::default(), details)]).len()
+            recent
+                .news(&[HistoryEvent::new(
+                    Timestamp::from_secs(at),
+                    RecordIdentity::default(),
+                    details,
+                )])
+                .len()
         });
         assert_eq!(counts, [1, 1, 0, 0, 1, 1]);
     }

@@ -8,6 +8,7 @@ use crate::rfc2136::Rfc2136;
 use crate::rfc2136::settings::{Rfc2136Server, Rfc2136Settings};
 use crate::update_url::{self, UpdateUrlAdapter, UpdateUrlDefinition};
 use crate::{Adapter, ProviderAccount, RequestBudgets, custom_api, rest};
+use dynflare_core::Timestamp;
 use dynflare_net::Network;
 use dynflare_net::debug_log::SecretKnowledge;
 use dynflare_net::resource::Resource;
@@ -32,13 +33,13 @@ pub enum AccountSettings {
 }
 
 impl AccountSettings {
-    /// Creates the adapter, which sends nothing until its first call. `clock` returns seconds since
-    /// 1970-01-01 UTC. `None` if the settings are invalid.
+    /// Creates the adapter, which sends nothing until its first call. `None` if the settings are
+    /// invalid.
     pub fn open(
         &self,
         network: &Network,
         budgets: &RequestBudgets,
-        clock: fn() -> u64,
+        clock: fn() -> Timestamp,
     ) -> Option<Adapter> {
         Some(match self {
             Self::Cloudflare(settings) => {

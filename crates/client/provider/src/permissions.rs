@@ -1,6 +1,7 @@
 //! The permissions of a credential, as far as its provider reports them. They show missing and
 //! excessive permissions, and an expiry date. Reading them changes nothing.
 
+use dynflare_core::Timestamp;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 
@@ -31,12 +32,12 @@ pub enum PermissionScope {
 /// Whether a credential is valid.
 #[derive(Clone, Copy, Debug)]
 pub enum CredentialValidity {
-    /// It is valid, within these limits in seconds since 1970, if any.
+    /// It is valid, within these limits, if any.
     Valid {
         /// Start of the validity period.
-        from: Option<u64>,
+        from: Option<Timestamp>,
         /// End of the validity period.
-        until: Option<u64>,
+        until: Option<Timestamp>,
     },
     /// The user disabled it.
     Disabled,

@@ -44,6 +44,7 @@ use crate::{Adapter, ProviderAccount, RequestBudgets};
 use adapter::RestAdapter;
 use api_client::ApiClient;
 pub(crate) use data_format::unquoted;
+use dynflare_core::Timestamp;
 use dynflare_net::Network;
 use dynflare_net::connection::base_url::{BaseUrl, BaseUrlError};
 pub use request_estimate::RequestEstimate;
@@ -87,18 +88,18 @@ pub fn find_settings_error(account: &ProviderAccount) -> Option<String> {
 pub(crate) fn servers(account: &ProviderAccount) -> Vec<BaseUrl> {
     let Some(row) = row_for(account) else { return Vec::new() };
     let base = api_client::base_url(row, account);
-    let signing = auth::SigningContext { now: 0, base: &base, session: None };
+    let signing = auth::SigningContext { now: Timestamp::EPOCH, base: &base, session: None };
     let login = row.api.login.and_then(|login| (login.request)(account, &signing)?.base);
     std::iter::once(base).chain(login).collect()
 }
 
-/// Opens an account. Nothing is sent until the first call. `clock` returns seconds since 1970-01-01
-/// UTC, for signatures and sessions. `None` if the provider is not of this kind.
+/// Opens an account. Nothing is sent until the first call. `clock` is for signatures and sessions.
+/// `None` if the provider is not of this kind.
 pub fn open(
     account: &ProviderAccount,
     network: &Network,
     budgets: &RequestBudgets,
-    clock: fn() -> u64,
+    clock: fn() -> Timestamp,
 ) -> Option<Adapter> {
     let row = row_for(account)?;
     let with_ca_file = account.find_value("ca_file").map(|file| network.with_ca_file(file.into()));

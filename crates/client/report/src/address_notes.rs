@@ -23,6 +23,7 @@ use crate::hostname_search::is_from_configuration_tab;
 use crate::words;
 use dynflare_config::following::SavedFollowers;
 use dynflare_config::{Origin, RecordSettings, Settings};
+use dynflare_core::Timestamp;
 use dynflare_core::address::has_only_local_addresses;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RrSetKey, contains_content};
@@ -55,9 +56,9 @@ pub struct AddressNote {
     pub term: Option<String>,
     /// Whether the provider's proxy hides them from visitors.
     pub proxied: bool,
-    /// When Dynflare last wrote them, in seconds since 1970-01-01 UTC, if it did.
+    /// When Dynflare last wrote them, if it did.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub written: Option<u64>,
+    pub written: Option<Timestamp>,
     /// The address of another machine from which Dynflare has taken a removed record over.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replaced: Option<ReplacedAddress>,

@@ -2,6 +2,7 @@
 
 use crate::time_format::format_ago;
 use crate::words::{format_wait, pluralize};
+use dynflare_core::Timestamp;
 use dynflare_core::address::Family;
 use dynflare_core::quorum::breaker::{BreakerState, PATIENCE, SourceBreaker};
 pub use dynflare_engine::round::OpenBreaker;
@@ -11,15 +12,15 @@ use itertools::Itertools;
 use serde_json::{Value, json};
 
 /// Formats when something last happened: `37 seconds ago`, `5 days ago`, `never`.
-pub fn ago(at: Option<u64>, now: u64) -> String {
+pub fn ago(at: Option<Timestamp>, now: Timestamp) -> String {
     at.map_or_else(|| "never".to_owned(), |at| format_ago(at, now))
 }
 
 /// Formats the state of a source: `active`, `paused for 12 minutes: 3 failures in a row`.
-pub fn describe_breaker(breaker: &SourceBreaker, now: u64) -> String {
+pub fn describe_breaker(breaker: &SourceBreaker, now: Timestamp) -> String {
     let (state, separator) = match breaker.state(now) {
         BreakerState::Open(until) => {
-            (format!("paused for {}", format_wait(until.saturating_sub(now))), ": ")
+            (format!("paused for {}", format_wait(until.since(now))), ": ")
         }
         BreakerState::OnTrial => ("being retried after a pause".to_owned(), ": "),
         BreakerState::Closed => ("active".to_owned(), ", "),
@@ -50,8 +51,8 @@ fn reason(breaker: &SourceBreaker) -> Option<String> {
     }
 }
 
-/// Formats the breaker for one family. Times are in seconds since 1970.
-pub fn value(family: Family, breaker: &SourceBreaker, now: u64) -> Value {
+/// Formats the breaker for one family.
+pub fn value(family: Family, breaker: &SourceBreaker, now: Timestamp) -> Value {
     let until = match breaker.state(now) {
         BreakerState::Open(until) => Some(until),
         _ => None,
@@ -60,7 +61,7 @@ pub fn value(family: Family, breaker: &SourceBreaker, now: u64) -> Value {
         "family": family.as_str(),
         "last_asked": breaker.asked,
         "last_success": breaker.answered,
-        "last_success_seconds_ago": breaker.answered.map(|at| now.saturating_sub(at)),
+        "last_success_seconds_ago": breaker.answered.map(|at| now.since(at)),
         "dissents": breaker.dissents,
         "failures_in_a_row": breaker.failures,
         "breaker": breaker.state(now).as_str(),
@@ -77,7 +78,7 @@ mod tests {
     fn after(events: &[SourceRequestOutcome]) -> SourceBreaker {
         let mut breaker = SourceBreaker::default();
         for event in events {
-            breaker.note(*event, 1_000_000);
+            breaker.note(*event, Timestamp::from_secs(1_000_000));
         }
         breaker
     }
@@ -110,7 +111,7 @@ mod tests {
             ),
         ] {
             assert_eq!(
-                describe_breaker(&after(events), 1_000_000 + elapsed),
+                describe_breaker(&after(events), Timestamp::from_secs(1_000_000 + elapsed)),
                 expected,
                 "{events:?}"
             );

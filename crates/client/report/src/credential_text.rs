@@ -2,6 +2,7 @@
 //! the tasks and the daemon use these.
 
 use crate::words::{format_rounded_duration, join_some};
+use dynflare_core::Timestamp;
 use dynflare_core::name::DomainName;
 use dynflare_net::time::http_date;
 use dynflare_provider::permissions::{CredentialPermissions, CredentialValidity};
@@ -19,12 +20,15 @@ pub struct CredentialWarning {
     pub hint: String,
 }
 
-/// The warning about a credential that expires soon. `now` is in seconds since 1970-01-01 UTC.
-pub fn expiry_warning(permissions: &CredentialPermissions, now: u64) -> Option<CredentialWarning> {
+/// The warning about a credential that expires soon.
+pub fn expiry_warning(
+    permissions: &CredentialPermissions,
+    now: Timestamp,
+) -> Option<CredentialWarning> {
     let Ok(CredentialValidity::Valid { until: Some(until), .. }) = permissions.validity else {
         return None;
     };
-    let remaining = until.checked_sub(now).filter(|remaining| *remaining < EXPIRY_WARNING)?;
+    let remaining = until.checked_since(now).filter(|remaining| *remaining < EXPIRY_WARNING)?;
 
     let end = http_date::format_utc_minutes(until);
     Some(CredentialWarning {
@@ -37,11 +41,10 @@ pub fn expiry_warning(permissions: &CredentialPermissions, now: u64) -> Option<C
     })
 }
 
-/// When the warning about the expiry begins, in seconds since 1970-01-01 UTC. `None` if the
-/// credential does not expire.
-pub fn expiry_warning_start(permissions: &CredentialPermissions) -> Option<u64> {
+/// When the warning about the expiry begins. `None` if the credential does not expire.
+pub fn expiry_warning_start(permissions: &CredentialPermissions) -> Option<Timestamp> {
     let Ok(CredentialValidity::Valid { until, .. }) = permissions.validity else { return None };
-    Some(until?.saturating_sub(EXPIRY_WARNING))
+    Some(until?.minus(EXPIRY_WARNING))
 }
 
 /// What to do about a credential that expires. `page` is where the user edits it.

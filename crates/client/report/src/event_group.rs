@@ -95,6 +95,7 @@ mod tests {
     use super::*;
     use crate::event::{ApplyProgress, RecordEvent, RecordOutcome};
     use crate::history_event::HistoryEventDetails;
+    use dynflare_core::Timestamp;
     use dynflare_core::fault::{Fault, FaultClass};
     use dynflare_core::name::DomainName;
     use dynflare_core::record::{RecordType, RrSetKey};
@@ -113,9 +114,16 @@ mod tests {
     fn recovered(name: &str) -> LogEvent {
         let record =
             RecordIdentity { account: "cloudflare".into(), name: name.into(), rtype: "A".into() };
-        let details =
-            HistoryEventDetails::Recovered { since: 1, skipped: false, left_alone: false };
-        LogEvent::Incident(Box::new(HistoryEvent::new(601, Some(record), details)))
+        let details = HistoryEventDetails::Recovered {
+            since: Timestamp::from_secs(1),
+            skipped: false,
+            left_alone: false,
+        };
+        LogEvent::Incident(Box::new(HistoryEvent::new(
+            Timestamp::from_secs(601),
+            Some(record),
+            details,
+        )))
     }
 
     fn texts(events: &[LogEvent]) -> Vec<String> {

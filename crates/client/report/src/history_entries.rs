@@ -6,6 +6,7 @@
 
 use crate::history_event::{HistoryEvent, HistoryEventDetails};
 use crate::status::DaemonStatus;
+use dynflare_core::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
@@ -36,8 +37,8 @@ pub enum HistoryEntry<'a> {
     Address(AddressPeriod<'a>),
     /// Updates have failed, or DNS was wrong.
     Problem(HistoryProblem<'a>),
-    /// The daemon was not running during this time, in seconds since 1970-01-01 UTC.
-    Gap(Range<u64>),
+    /// The daemon was not running during this time.
+    Gap(Range<Timestamp>),
     /// The user has changed the configuration.
     Task(HistoryTask<'a>),
     /// Anything else, such as a warning or a repaired record.
@@ -53,13 +54,12 @@ pub enum EntryScope {
     Hostname,
 }
 
-/// The entries for these events, oldest first. `status` says which problems still last at `now`,
-/// which is in seconds since 1970-01-01 UTC.
+/// The entries for these events, oldest first. `status` says which problems still last at `now`.
 pub fn history_entries<'a>(
     events: &'a [HistoryEvent],
     status: &'a DaemonStatus,
     scope: EntryScope,
-    now: u64,
+    now: Timestamp,
 ) -> Vec<HistoryEntry<'a>> {
     let mut shown = ShownEvents::new();
     let tasks = tasks::find_tasks(events, &mut shown);
@@ -91,8 +91,8 @@ pub fn history_entries<'a>(
 }
 
 impl<'a> HistoryEntry<'a> {
-    /// When it began, in seconds since 1970-01-01 UTC.
-    pub fn start(&self) -> u64 {
+    /// When it began.
+    pub fn start(&self) -> Timestamp {
         match self {
             Self::Address(period) => period.start,
             Self::Problem(problem) => problem.time.start,
@@ -137,7 +137,7 @@ fn group_similar(events: Vec<(usize, &HistoryEvent)>) -> Vec<(usize, HistoryEntr
         if let (Some((index, records)), Some(record)) =
             (last_with_sentence.get_mut(&sentence), &event.record)
             && let (_, similar) = &mut groups[*index]
-            && event.at.abs_diff(similar.first().at) <= ONE_CHECK
+            && event.at.distance(similar.first().at) <= ONE_CHECK
             && records.insert(record)
         {
             similar.0.push(event);

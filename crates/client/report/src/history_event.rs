@@ -7,6 +7,7 @@
 
 use crate::impact::{AddressMismatch, ImpactGroup, IpVersions, RecordImpact};
 use crate::words;
+use dynflare_core::Timestamp;
 use dynflare_core::failure::incident::impact::FailureImpact;
 use dynflare_core::failure::problem::{EndedProblem, ProblemKey};
 use dynflare_engine::event::{RecordEvent, RecordOutcome, changed_attributes};
@@ -28,8 +29,8 @@ pub use dynflare_core::failure::problem::ProblemEnd;
 /// One event.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HistoryEvent {
-    /// The time, in seconds since 1970-01-01 UTC.
-    pub at: u64,
+    /// The time.
+    pub at: Timestamp,
     /// The affected record. `None` if the event concerns the program.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub record: Option<RecordIdentity>,
@@ -88,9 +89,9 @@ pub enum EventNovelty {
 }
 
 impl HistoryEvent {
-    /// An event without answers of sources. `at` is in seconds since 1970-01-01 UTC.
+    /// An event without answers of sources.
     pub fn new(
-        at: u64,
+        at: Timestamp,
         record: impl Into<Option<RecordIdentity>>,
         details: HistoryEventDetails,
     ) -> Self {
@@ -143,8 +144,8 @@ impl HistoryEvent {
     }
 
     /// Creates the event for a changed record, with the answers of the sources. `None` for any
-    /// other outcome. `at` is in seconds since 1970-01-01 UTC.
-    pub fn of_change(event: &RecordEvent, at: u64, cleaner: &Cleaner) -> Option<Self> {
+    /// other outcome.
+    pub fn of_change(event: &RecordEvent, at: Timestamp, cleaner: &Cleaner) -> Option<Self> {
         let RecordOutcome::Changed(steps, effect) = &event.outcome else { return None };
         // Writing unchanged values again is not worth an event.
         if effect.removed.is_empty() && effect.added.is_empty() {
@@ -158,7 +159,7 @@ impl HistoryEvent {
     }
 
     /// Creates the event for a record whose options were changed. `None` for any other outcome.
-    pub fn of_options(event: &RecordEvent, at: u64, cleaner: &Cleaner) -> Option<Self> {
+    pub fn of_options(event: &RecordEvent, at: Timestamp, cleaner: &Cleaner) -> Option<Self> {
         let RecordOutcome::Changed(steps, _) = &event.outcome else { return None };
         let change = words::attribute_change(&changed_attributes(steps)?, cleaner);
         let to = words::clean_all(event.desired_values(), cleaner);
@@ -221,7 +222,10 @@ impl HistoryEvent {
     }
 
     /// What follows the cause of such alarms in a log. Empty for other events.
-    pub fn outdated_clause<'a>(events: impl IntoIterator<Item = &'a Self>, now: u64) -> String {
+    pub fn outdated_clause<'a>(
+        events: impl IntoIterator<Item = &'a Self>,
+        now: Timestamp,
+    ) -> String {
         let outdated = events.into_iter().filter(|event| event.has_wrong_address());
         let impacts = Self::impacts(outdated, IpVersions::Both);
         impacts.first().map(|impact| format!("; {}", impact.sentence(now))).unwrap_or_default()
@@ -272,8 +276,8 @@ pub enum HistoryEventDetails {
     Failing {
         /// The number of consecutive failures.
         times: u32,
-        /// The start of the incident, in seconds since 1970-01-01 UTC.
-        since: u64,
+        /// The start of the incident.
+        since: Timestamp,
         /// The reason in one line.
         cause: String,
         /// What the user can do.
@@ -290,8 +294,8 @@ pub enum HistoryEventDetails {
     },
     /// An incident has ended.
     Recovered {
-        /// The start of the incident, in seconds since 1970-01-01 UTC.
-        since: u64,
+        /// The start of the incident.
+        since: Timestamp,
         /// Whether the record gets no address now. Otherwise it is up to date again.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         skipped: bool,
@@ -301,8 +305,8 @@ pub enum HistoryEventDetails {
     },
     /// A problem is over. No notification is sent.
     Problem {
-        /// Its start, in seconds since 1970-01-01 UTC.
-        since: u64,
+        /// Its start.
+        since: Timestamp,
         /// Its latest reason in one line.
         cause: String,
         /// The hostnames that it has concerned.
@@ -316,13 +320,13 @@ pub enum HistoryEventDetails {
     },
     /// The daemon runs again after some hours. No notification is sent.
     Gap {
-        /// Its last sign of life, in seconds since 1970-01-01 UTC.
-        since: u64,
+        /// Its last sign of life.
+        since: Timestamp,
     },
     /// An incident has ended without a recovery. No notification is sent.
     Ended {
-        /// The start of the problem, in seconds since 1970-01-01 UTC.
-        since: u64,
+        /// The start of the problem.
+        since: Timestamp,
         /// What has ended it.
         reason: ProblemEnd,
     },
@@ -380,7 +384,7 @@ impl HistoryEventDetails {
     }
 
     /// The start of the incident or the warning that it ends, if it ends one.
-    pub fn ended_since(&self) -> Option<u64> {
+    pub fn ended_since(&self) -> Option<Timestamp> {
         match self {
             Self::Recovered { since, .. } | Self::Ended { since, .. } => Some(*since),
             _ => None,
@@ -397,15 +401,14 @@ impl HistoryEventDetails {
         self.is_failing() || self.is_refused()
     }
 
-    /// Describes the event in one line, without the record. `at` is its time in seconds since
-    /// 1970-01-01 UTC.
-    pub fn sentence(&self, at: u64) -> String {
+    /// Describes the event in one line, without the record. `at` is its time.
+    pub fn sentence(&self, at: Timestamp) -> String {
         self.sentence_with_arrow(at, "->")
     }
 
     /// The same with another arrow between the old and the new values.
-    pub fn sentence_with_arrow(&self, at: u64, arrow: &str) -> String {
-        let duration = |since: &u64| words::format_rounded_duration(at.saturating_sub(*since));
+    pub fn sentence_with_arrow(&self, at: Timestamp, arrow: &str) -> String {
+        let duration = |since: &Timestamp| words::format_rounded_duration(at.since(*since));
         match self {
             Self::Changed { from: None, to } => format!("set to {}", words::join_and(to)),
             Self::Changed { from: Some(from), to } => match (from.as_slice(), to.as_slice()) {

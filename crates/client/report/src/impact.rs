@@ -7,6 +7,7 @@
 //! another client has overwritten it, so no sentence says that the address has changed.
 
 use crate::words::{group, join_some, pluralize};
+use dynflare_core::Timestamp;
 use dynflare_core::address::Family;
 use dynflare_core::failure::incident::impact::FailureImpact;
 use dynflare_messages::duration::format_rounded_duration;
@@ -94,11 +95,11 @@ impl<'a> OutdatedNames<'a> {
 }
 
 /// Sorts the worst first: the address that has been wrong for longest.
-fn rank(impact: FailureImpact) -> (u8, u64) {
+fn rank(impact: FailureImpact) -> (u8, Timestamp) {
     match impact {
         FailureImpact::WrongAddress { since, .. } => (0, since),
-        FailureImpact::Unknown => (1, 0),
-        FailureImpact::RightAddress => (2, 0),
+        FailureImpact::Unknown => (1, Timestamp::EPOCH),
+        FailureImpact::RightAddress => (2, Timestamp::EPOCH),
     }
 }
 
@@ -174,7 +175,7 @@ impl<'a> ImpactGroup<'a> {
         if let FailureImpact::WrongAddress { since, or_earlier } = &mut impact
             && let FailureImpact::WrongAddress { since: earliest, .. } = first
         {
-            *or_earlier |= *since - earliest > ONE_CHECK;
+            *or_earlier |= since.since(earliest) > ONE_CHECK;
         }
 
         let records = members.iter().map(|one| one.record);
@@ -200,11 +201,11 @@ impl<'a> ImpactGroup<'a> {
     }
 
     /// For how long the address has been wrong, after a space. Empty in the first minute.
-    fn duration(&self, now: u64) -> String {
+    fn duration(&self, now: Timestamp) -> String {
         let FailureImpact::WrongAddress { since, or_earlier } = self.impact else {
             return String::new();
         };
-        let seconds = now.saturating_sub(since);
+        let seconds = now.since(since);
         if seconds < ONE_CHECK {
             return String::new();
         }
@@ -214,7 +215,7 @@ impl<'a> ImpactGroup<'a> {
     }
 
     /// The impact for the row of a hostname: `IP address not published for 25 minutes`.
-    pub fn label(&self, now: u64) -> String {
+    pub fn label(&self, now: Timestamp) -> String {
         let address = self.address();
         match self.impact {
             FailureImpact::WrongAddress { .. } => {
@@ -226,12 +227,12 @@ impl<'a> ImpactGroup<'a> {
     }
 
     /// What Dynflare has seen, as a sentence without a final period.
-    pub fn sentence(&self, now: u64) -> String {
+    pub fn sentence(&self, now: Timestamp) -> String {
         self.sentence_with("is", now)
     }
 
     /// The same without the addresses, so that its length does not depend on their number.
-    pub fn summary(&self, now: u64) -> String {
+    pub fn summary(&self, now: Timestamp) -> String {
         if !self.impact.is_wrong_address() {
             return self.sentence(now);
         }
@@ -245,7 +246,7 @@ impl<'a> ImpactGroup<'a> {
 
     /// The same for a saved result. Without a daemon, nothing watches the address, so it may have
     /// changed since.
-    pub fn saved_sentence(&self, now: u64) -> String {
+    pub fn saved_sentence(&self, now: Timestamp) -> String {
         self.sentence_with("was", now)
     }
 
@@ -273,7 +274,7 @@ impl<'a> ImpactGroup<'a> {
         }
     }
 
-    fn sentence_with(&self, is: &str, now: u64) -> String {
+    fn sentence_with(&self, is: &str, now: Timestamp) -> String {
         let address = self.address();
         let subject = self.subject();
         let scope = if self.has_others { format!("for {subject}, ") } else { String::new() };

@@ -10,6 +10,7 @@ use crate::status::RecordState;
 use crate::style;
 use crate::warning::{dns_problem, warnings};
 use crate::{cause, words};
+use dynflare_core::Timestamp;
 use dynflare_core::fault::Fault;
 use dynflare_core::plan::RecordChange;
 use dynflare_messages::clean::Cleaner;
@@ -17,8 +18,8 @@ use dynflare_messages::record::RecordIdentity;
 use itertools::Itertools;
 use serde_json::{Value, json};
 
-/// Formats an event as a JSON object. `at` is the time in seconds since 1970-01-01 UTC.
-pub fn event(event: &LogEvent, at: u64, cleaner: &Cleaner) -> Value {
+/// Formats an event as a JSON object. `at` is the time.
+pub fn event(event: &LogEvent, at: Timestamp, cleaner: &Cleaner) -> Value {
     let (kind, mut object) = match event {
         LogEvent::Notice(text) | LogEvent::Lifecycle(text) => {
             ("note", json!({ "text": cleaner.mask_secrets(&style::plain(text)) }))
@@ -243,6 +244,6 @@ mod tests {
     #[test]
     fn a_note_has_no_colours() {
         let note = LogEvent::Lifecycle(style::Style::Good.paint("up to date"));
-        assert_eq!(event(&note, 0, &Cleaner::default())["text"], "up to date");
+        assert_eq!(event(&note, Timestamp::EPOCH, &Cleaner::default())["text"], "up to date");
     }
 }

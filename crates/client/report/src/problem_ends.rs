@@ -8,6 +8,7 @@
 use crate::address_notes::may_have_other_job;
 use crate::history_event::{HistoryEvent, HistoryEventDetails, ProblemEnd};
 use dynflare_config::{Origin, RecordSettings, Settings};
+use dynflare_core::Timestamp;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::{OpenReport, SavedState};
 use dynflare_messages::record::RecordIdentity;
@@ -16,12 +17,16 @@ use std::num::NonZeroU64;
 
 /// Removes the problems that are over from the state, and returns their events. The state must only
 /// be saved after them.
-pub fn take_events(state: &mut SavedState, now: u64) -> Vec<HistoryEvent> {
+pub fn take_events(state: &mut SavedState, now: Timestamp) -> Vec<HistoryEvent> {
     state.problems.take_ended(now).into_iter().map(HistoryEvent::of_problem).collect()
 }
 
 /// Ends the problems of the records that this job has paused, or no longer has.
-pub fn after_check(state: &mut SavedState, settings: &Settings, now: u64) -> Vec<HistoryEvent> {
+pub fn after_check(
+    state: &mut SavedState,
+    settings: &Settings,
+    now: Timestamp,
+) -> Vec<HistoryEvent> {
     let mut keys = state.records_with_problems();
     if keys.is_empty() {
         return Vec::new();
@@ -58,7 +63,7 @@ pub fn after_task(
     state: &mut SavedState,
     settings: &Settings,
     removed: &BTreeSet<AccountRrSetKey>,
-    now: u64,
+    now: Timestamp,
 ) -> Vec<HistoryEvent> {
     let ends = find_ends(state.records_with_problems(), settings, |key| removed.contains(key));
     take_problems(state, ends, now)
@@ -90,7 +95,7 @@ fn find_ends(
 fn take_problems(
     state: &mut SavedState,
     ends: Vec<(AccountRrSetKey, ProblemEnd)>,
-    now: u64,
+    now: Timestamp,
 ) -> Vec<HistoryEvent> {
     let mut events = Vec::new();
     for (key, reason) in ends {

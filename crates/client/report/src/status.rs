@@ -1,7 +1,7 @@
 //! The status report of the daemon.
 //!
 //! The daemon creates one after each iteration of its loop, for the control socket, the status
-//! pages and `dynflare status`. All times are in seconds since 1970-01-01 UTC.
+//! pages and `dynflare status`.
 
 use crate::address_notes::AddressNote;
 use crate::detection::{DetectionReport, LocalRoute};
@@ -12,6 +12,7 @@ use crate::left_behind::LeftBehindNote;
 use crate::network_state::has_error_reply;
 use crate::style::Style;
 use crate::{time_format, words};
+use dynflare_core::Timestamp;
 use dynflare_core::failure::problem::ProblemKey;
 use dynflare_core::pacing::millis;
 use dynflare_core::saved_state::dns_finding::DnsFinding;
@@ -57,9 +58,9 @@ pub struct DaemonStatus {
     /// The process ID.
     pub pid: u32,
     /// When the daemon started.
-    pub started: u64,
+    pub started: Timestamp,
     /// The time of this report.
-    pub at: u64,
+    pub at: Timestamp,
     /// Whether a round is running.
     pub in_round: bool,
     /// The regular interval between rounds, in seconds. `None` if rounds are started by a cron
@@ -69,12 +70,12 @@ pub struct DaemonStatus {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sentinel_interval: Option<u64>,
     /// When the last round ended in which every record was up to date or updated.
-    pub fine: Option<u64>,
+    pub fine: Option<Timestamp>,
     /// Until when the daemon counts as healthy without another such round.
-    pub healthy_until: u64,
+    pub healthy_until: Timestamp,
     /// When monitors get a failure, if an address cannot be found or published until then.
     #[serde(skip)]
-    pub failure_ping_at: Option<u64>,
+    pub failure_ping_at: Option<Timestamp>,
     /// The last round.
     pub round: Option<RoundStatus>,
     /// The next planned round.
@@ -161,7 +162,7 @@ pub struct LeaseStatus {
     /// The replica that writes the records. `None` if it is unknown.
     pub writer: Option<String>,
     /// Since when this replica has its role.
-    pub since: u64,
+    pub since: Timestamp,
     /// Why the lease cannot be used.
     pub cause: Option<String>,
 }
@@ -191,7 +192,7 @@ impl DaemonStatus {
     /// Adds the times of changes by tasks and before the start of the daemon, from the history.
     pub fn add_earlier_changes(&mut self, events: &[HistoryEvent]) {
         // The last event counts, because the clock may have been wrong.
-        let changes: BTreeMap<&RecordIdentity, u64> = events
+        let changes: BTreeMap<&RecordIdentity, Timestamp> = events
             .iter()
             .filter(|event| event.details.is_changed())
             .filter_map(|event| Some((event.record.as_ref()?, event.at)))
@@ -217,10 +218,10 @@ impl DaemonStatus {
         status
     }
 
-    /// Whether the daemon is healthy at `now` (seconds since 1970-01-01 UTC): its loop is running,
-    /// no record is wrong in DNS, and the last successful round is recent enough. The error is the
-    /// reason, as the end of a sentence.
-    pub fn health(&self, now: u64) -> Result<(), String> {
+    /// Whether the daemon is healthy at `now`: its loop is running, no record is wrong in DNS, and
+    /// the last successful round is recent enough. The error is the reason, as the end of a
+    /// sentence.
+    pub fn health(&self, now: Timestamp) -> Result<(), String> {
         if self.is_stuck(now) {
             let last = time_format::format_ago(self.at, now);
             return Err(format!("Dynflare does not respond, its last activity was {last}"));
@@ -306,7 +307,7 @@ impl DaemonStatus {
     }
 
     /// Says that the questions between two checks get no answer, if that is so.
-    pub fn silence(&self, now: u64) -> Option<String> {
+    pub fn silence(&self, now: Timestamp) -> Option<String> {
         let silent: Vec<_> =
             self.addresses.iter().filter(|one| one.silent_since.is_some()).collect();
         let since = silent.iter().filter_map(|address| address.silent_since).min()?;
@@ -321,16 +322,16 @@ impl DaemonStatus {
             String::new()
         };
 
-        let duration = words::format_rounded_duration(now.saturating_sub(since));
+        let duration = words::format_rounded_duration(now.since(since));
         Some(format!("no IP lookup service has answered{scope} for {duration}"))
     }
 
     /// Whether the loop of the daemon has stopped, because a round has not started or ended in
     /// time.
-    pub fn is_stuck(&self, now: u64) -> bool {
+    pub fn is_stuck(&self, now: Timestamp) -> bool {
         let deadline = match (&self.next, self.in_round) {
-            (_, true) => Some(self.at.saturating_add(MAX_ROUND_DURATION)),
-            (Some(next), false) => Some(next.at.max(self.at).saturating_add(MAX_ROUND_DELAY)),
+            (_, true) => Some(self.at.plus(MAX_ROUND_DURATION)),
+            (Some(next), false) => Some(next.at.max(self.at).plus(MAX_ROUND_DELAY)),
             // Rounds are only started by events, so none can be late.
             (None, false) => None,
         };
@@ -345,7 +346,7 @@ impl DaemonStatus {
     }
 
     /// When the next check starts, as a clause with this subject: `next check in 5 minutes`.
-    pub fn next_check(&self, subject: &str, now: u64) -> String {
+    pub fn next_check(&self, subject: &str, now: Timestamp) -> String {
         let time = match &self.next {
             _ if self.in_round => None,
             Some(next) => time_format::format_until(next.at, now),
@@ -355,7 +356,7 @@ impl DaemonStatus {
     }
 
     /// When all records were last up to date, as a clause.
-    fn last_success(&self, now: u64) -> String {
+    fn last_success(&self, now: Timestamp) -> String {
         match self.fine {
             Some(at) => format!("last successful check {}", time_format::format_ago(at, now)),
             None => {
@@ -368,9 +369,9 @@ impl DaemonStatus {
     }
 
     /// The health in one line, which starts with `healthy:` or `not healthy:`.
-    pub fn health_text(&self, now: u64) -> String {
+    pub fn health_text(&self, now: Timestamp) -> String {
         let healthy = Style::Good.paint("healthy:");
-        let uptime = now.saturating_sub(self.started);
+        let uptime = now.since(self.started);
         match self.health(now) {
             Ok(()) if self.fine.is_some() => format!("{healthy} {}", self.last_success(now)),
             Ok(()) => {
@@ -388,7 +389,7 @@ impl DaemonStatus {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct RoundStatus {
     /// When it ended.
-    pub at: u64,
+    pub at: Timestamp,
     /// The duration in milliseconds.
     pub took_ms: u64,
     /// The cause: `schedule`, `retry`, or the name of a trigger.
@@ -401,7 +402,7 @@ pub struct RoundStatus {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct NextRound {
     /// When it starts.
-    pub at: u64,
+    pub at: Timestamp,
     /// The cause: `schedule` or `retry`.
     pub cause: String,
 }
@@ -416,9 +417,9 @@ pub struct AddressStatus {
     /// The last agreed address. `None` if there was never an agreement, or if there is no address.
     pub address: Option<IpAddr>,
     /// Since when this is the address.
-    pub since: Option<u64>,
+    pub since: Option<Timestamp>,
     /// The time of the last agreement.
-    pub agreed_at: Option<u64>,
+    pub agreed_at: Option<Timestamp>,
     /// The outcome of the last detection.
     pub verdict: AddressVerdict,
     /// Whether no source has answered, although this machine has an address and a route.
@@ -426,7 +427,7 @@ pub struct AddressStatus {
     pub line_down: bool,
     /// Since when the questions between two checks have got no answer. Only set after two of them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub silent_since: Option<u64>,
+    pub silent_since: Option<Timestamp>,
     /// Whether a service has answered with an error, which shows that the line works after all.
     /// Only the daemon knows this.
     #[serde(skip)]
@@ -450,7 +451,7 @@ impl AddressStatus {
     const RECENT: usize = 120;
 
     /// Stores the result of a detection that has ended at `now`.
-    pub fn note_detection(&mut self, report: &DetectionReport, now: u64, cleaner: &Cleaner) {
+    pub fn note_detection(&mut self, report: &DetectionReport, now: Timestamp, cleaner: &Cleaner) {
         let verdict = report.verdict();
         let to_u32 = |count| u32::try_from(count).unwrap_or(u32::MAX);
         let agreed = verdict.outcome.agreed().is_some();
@@ -503,7 +504,7 @@ impl AddressStatus {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DetectionSummary {
     /// When it ended.
-    pub at: u64,
+    pub at: Timestamp,
     /// The duration in milliseconds.
     pub took_ms: u64,
     /// Whether the sources agreed on an address, or that there is none.
@@ -532,7 +533,7 @@ pub struct RecordStatus {
     /// Whether the record is up to date, or needs no update.
     pub right: bool,
     /// Since when `right` has its current value.
-    pub since: u64,
+    pub since: Timestamp,
     /// Why the record is not up to date, in one line.
     pub cause: Option<String>,
     /// A suggestion for the user.
@@ -549,24 +550,24 @@ pub struct RecordStatus {
     /// Since when such a record has been outdated, even if `impact` is unknown because of an
     /// unclear write. Only the process that has checked it knows this.
     #[serde(skip)]
-    pub outdated_since: Option<u64>,
+    pub outdated_since: Option<Timestamp>,
     /// The number of consecutive failures.
     pub failures: u32,
     /// When the next request is sent after a failure. Without a daemon, the first run after this
     /// time sends it.
-    pub next_try: Option<u64>,
+    pub next_try: Option<Timestamp>,
     /// Whether nothing is sent until the user acts.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub waits_for_user: bool,
     /// Since when the provider's response is overdue. It is unknown whether the last update was
     /// applied.
-    pub unanswered: Option<u64>,
+    pub unanswered: Option<Timestamp>,
     /// The last change by this process or, according to the history, by an earlier one.
-    pub changed: Option<u64>,
+    pub changed: Option<Timestamp>,
     /// When the provider or the name servers last showed the values, or accepted them. Only the
     /// daemon knows this.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub read: Option<u64>,
+    pub read: Option<Timestamp>,
     /// What a name server has returned instead of the values in the last check.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub in_dns: Option<Vec<String>>,
@@ -764,7 +765,7 @@ pub struct TriggerStatus {
     /// How often it has fired.
     pub fired: u64,
     /// When it last fired.
-    pub last: Option<u64>,
+    pub last: Option<Timestamp>,
 }
 
 impl TriggerStatus {

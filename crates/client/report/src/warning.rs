@@ -7,6 +7,7 @@ use crate::event::{RecordEvent, RecordOutcome};
 use crate::option_place::option_step_for_app;
 use crate::revealed_address::{OptionPlace, explain_revealed};
 use crate::words::{join_and, options_cause};
+use dynflare_core::Timestamp;
 use dynflare_core::address::Family;
 use dynflare_core::decision::safety;
 use dynflare_core::desired::Ownership;
@@ -89,7 +90,7 @@ pub fn outdated_warning(event: &RecordEvent, family: Family) -> Explanation {
 }
 
 /// The warning about a record that had to be corrected more than once in the last hour.
-pub fn correction_warning(recent: &[PastChange], now: u64) -> Option<RecordWarning> {
+pub fn correction_warning(recent: &[PastChange], now: Timestamp) -> Option<RecordWarning> {
     safety::corrections(recent, now).nth(1).map(|_| RecordWarning {
         cause: "the record had to be corrected more than once within an hour".to_owned(),
         hint: Some(

@@ -12,6 +12,7 @@ use crate::http::check_status;
 use crate::table::operator_of;
 use crate::{Engine, LIMIT, Source, SourceError, SourceQuestion, excerpt, one_address};
 use async_trait::async_trait;
+use dynflare_core::Timestamp;
 use dynflare_core::address::Family;
 use dynflare_core::fault::Fault;
 use dynflare_core::quorum::Opinion;
@@ -52,7 +53,7 @@ impl Source {
 #[derive(Deserialize)]
 struct Document {
     ip: String,
-    time: Option<u64>,
+    time: Option<Timestamp>,
     #[serde(rename = "hmac-sha256")]
     hmac_sha256: Option<String>,
     ed25519: Option<String>,
@@ -139,7 +140,7 @@ fn read(
     family: Family,
     nonce: &Nonce,
     verifier: Option<&EchoVerifier>,
-    now: u64,
+    now: Timestamp,
 ) -> Result<IpAddr, Fault> {
     let document: Document = serde_json::from_slice(body).map_err(|_| {
         unexpected("the answer is not from an echo server")
@@ -162,7 +163,7 @@ fn read(
              in transit",
         ));
     }
-    let difference = now.abs_diff(time);
+    let difference = now.distance(time);
     if difference > WINDOW {
         let description = format!(
             "this machine's clock and the server's differ by {difference} s; the limit is {WINDOW} \
@@ -182,7 +183,7 @@ mod tests {
     use dynflare_core::pacing::random::Random;
     use dynflare_net::echo::echo_signature::{EchoKeyPair, EchoSigner, generate_key};
 
-    const NOW: u64 = 1_700_000_000;
+    const NOW: Timestamp = Timestamp::from_secs(1_700_000_000);
 
     struct Pair {
         signer: EchoSigner,
@@ -207,11 +208,12 @@ mod tests {
     }
 
     impl Pair {
-        fn answer(&self, nonce: &Nonce, address: &str, time: u64) -> String {
+        fn answer(&self, nonce: &Nonce, address: &str, time: Timestamp) -> String {
             let parsed = address.parse().expect("an address");
             let name =
                 if self.scheme == SigningKeyKind::Ed25519 { "ed25519" } else { "hmac-sha256" };
             let signature = self.signer.sign(&EchoStatement { nonce, address: parsed, time });
+            let time = time.as_secs();
             format!(
                 "{{\"ip\":\"{address}\",\"family\":4,\"time\":{time},\"{name}\":\"{signature}\"}}"
             )
@@ -227,13 +229,15 @@ mod tests {
     fn accepts_signed_answers_within_the_time_window() {
         let nonce = Nonce::fresh().expect("randomness");
         for pair in pairs() {
-            for time in [NOW, NOW - WINDOW, NOW + WINDOW] {
+            for time in [NOW, NOW.minus(WINDOW), NOW.plus(WINDOW)] {
                 assert_eq!(
                     pair.read(&pair.answer(&nonce, "203.0.113.7", time), &nonce),
                     Ok("203.0.113.7".to_owned())
                 );
             }
-            for time in [NOW - WINDOW - 1, NOW + WINDOW + 1, 0, u64::MAX] {
+            for time in
+                [NOW.minus(WINDOW + 1), NOW.plus(WINDOW + 1), Timestamp::EPOCH, Timestamp::MAX]
+            {
                 let refused = pair
                     .read(&pair.answer(&nonce, "203.0.113.7", time), &nonce)
                     .expect_err("refused");
@@ -256,7 +260,7 @@ mod tests {
             for body in [
                 pair.answer(&old, "203.0.113.7", NOW),
                 good.replace("203.0.113.7", "203.0.113.8"),
-                good.replace(&NOW.to_string(), &(NOW + 1).to_string()),
+                good.replace(&NOW.as_secs().to_string(), &NOW.plus(1).as_secs().to_string()),
                 "{\"ip\":\"203.0.113.7\",\"time\":1700000000}".to_owned(),
                 "{\"ip\":\"203.0.113.7\"}".to_owned(),
                 foreign,

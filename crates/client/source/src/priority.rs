@@ -1,6 +1,7 @@
 //! When a source is asked, based on its results in earlier rounds.
 
 use crate::Source;
+use dynflare_core::Timestamp;
 use dynflare_core::address::Family;
 use dynflare_core::quorum::breaker::{SourceBreakers, SourcePriority};
 
@@ -10,7 +11,7 @@ impl Source {
     pub fn assign_priorities(
         mut sources: Vec<Self>,
         breakers: &SourceBreakers,
-        now: u64,
+        now: Timestamp,
     ) -> Vec<Self> {
         let names: Vec<(&str, &str)> =
             sources.iter().map(|source| (&*source.id, &*source.operator)).collect();

@@ -10,6 +10,7 @@
 
 use crate::rules::{self, AddressFacts, is_same_family};
 use dynflare_config::Settings;
+use dynflare_core::Timestamp;
 use dynflare_core::address::{is_local_address, is_public_address};
 use dynflare_core::quorum::uplink::detour::DetourDecision;
 use dynflare_core::saved_state::{AddressDoubt, PastChange, SavedState, UnlistedState};
@@ -28,7 +29,7 @@ pub(crate) fn note_results(
     events: &[&RecordEvent],
     settings: &Settings,
     state: &mut SavedState,
-    now: u64,
+    now: Timestamp,
 ) -> Option<Vec<IpAddr>> {
     let round = RoundView { events, state, is_plan: false };
     let facts = round.facts(detections.iter(), settings, now);
@@ -42,7 +43,7 @@ pub(crate) fn planned_facts(
     events: &[RecordEvent],
     settings: &Settings,
     state: &SavedState,
-    now: u64,
+    now: Timestamp,
 ) -> AddressFacts {
     let detections =
         events.iter().flat_map(|event| event.detections.iter().chain(&event.omitted_detection));
@@ -63,7 +64,7 @@ impl RoundView<'_> {
         &self,
         detections: impl Iterator<Item = &'d Arc<DetectionReport>>,
         settings: &Settings,
-        now: u64,
+        now: Timestamp,
     ) -> AddressFacts {
         let unlisted = self.state.unlisted();
         let mut facts = AddressFacts::default();
@@ -142,12 +143,12 @@ impl RoundView<'_> {
 
     /// Adds the recent changes that gave a record one of this machine's addresses. They are read
     /// from the state, because `dynflare add` or another job may have made them before this check.
-    fn add_saved_arrivals(&self, facts: &mut AddressFacts, now: u64) {
+    fn add_saved_arrivals(&self, facts: &mut AddressFacts, now: Timestamp) {
         let own: BTreeSet<IpAddr> = &self.state.unlisted().current_addresses() | &facts.published;
 
         let changes = self.state.entries().flat_map(|(_, entry)| &entry.changes);
         for PastChange { at, from, to } in changes {
-            if at.abs_diff(now) < UnlistedState::WAIT {
+            if at.distance(now) < UnlistedState::WAIT {
                 for address in addresses(to).filter(|address| own.contains(address)) {
                     add_arrival(facts, address, *at, from);
                 }
@@ -157,7 +158,7 @@ impl RoundView<'_> {
 
     /// Adds the changes that have failed or are only planned. What such a record still has can
     /// reveal a detour, just as if it had been replaced.
-    fn add_coming_arrivals(&self, facts: &mut AddressFacts, now: u64) {
+    fn add_coming_arrivals(&self, facts: &mut AddressFacts, now: Timestamp) {
         for event in self.events.iter().filter(|event| !is_written(event)) {
             if let (Some(address), Some(existing)) = (desired_address(event), &event.existing)
                 && !contains(&existing.values, address)
@@ -168,7 +169,12 @@ impl RoundView<'_> {
     }
 }
 
-fn add_arrival(facts: &mut AddressFacts, address: IpAddr, at: u64, earlier_values: &[String]) {
+fn add_arrival(
+    facts: &mut AddressFacts,
+    address: IpAddr,
+    at: Timestamp,
+    earlier_values: &[String],
+) {
     let earliest = facts.arrivals.entry(address).or_insert(at);
     *earliest = at.min(*earliest);
     facts.overwritten.extend(addresses(earlier_values));

@@ -8,6 +8,7 @@ use crate::follow::{FollowNews, FollowUp};
 use crate::zone_problems;
 use crate::zones::UnlistedContext;
 use dynflare_config::Settings;
+use dynflare_core::Timestamp;
 use dynflare_core::address::Family;
 use dynflare_engine::detection::DetectionReport;
 use dynflare_engine::event::RecordEvent;
@@ -99,7 +100,12 @@ impl UnlistedWorker {
     }
 
     /// Saves the addresses of a round that may write.
-    pub fn note_round(&mut self, context: UnlistedContext<'_>, round: &RoundOutcome, now: u64) {
+    pub fn note_round(
+        &mut self,
+        context: UnlistedContext<'_>,
+        round: &RoundOutcome,
+        now: Timestamp,
+    ) {
         for report in &round.detections {
             if report.named_source.is_none() && report.uplink.is_none() {
                 self.detections.insert(report.family(), Arc::clone(report));
@@ -114,7 +120,7 @@ impl UnlistedWorker {
         &mut self,
         context: UnlistedContext<'_>,
         events: &[RecordEvent],
-        now: u64,
+        now: Timestamp,
     ) {
         // A later round may have detected another address. Hostnames must not return to this one.
         let is_latest = |address: IpAddr| {
@@ -138,7 +144,7 @@ impl UnlistedWorker {
         context: UnlistedContext<'_>,
         detections: &[Arc<DetectionReport>],
         events: &[&RecordEvent],
-        now: u64,
+        now: Timestamp,
     ) {
         let UnlistedContext { settings, setup, state } = context;
         if !setup.can_list_zones() {
@@ -158,7 +164,7 @@ impl UnlistedWorker {
         &mut self,
         context: UnlistedContext<'_>,
         zones: &[Option<&str>],
-        now: u64,
+        now: Timestamp,
     ) {
         zone_problems::end_obsolete(&mut context.state.lock(), context.settings, now);
         self.start_first_listing(context, zones, now);
@@ -182,7 +188,7 @@ impl UnlistedWorker {
         &mut self,
         context: UnlistedContext<'_>,
         zones: &[Option<&str>],
-        now: u64,
+        now: Timestamp,
     ) {
         let changes = std::mem::take(&mut self.first_changes);
         let changed_zones = changes.zones(context, zones, now);

@@ -8,6 +8,7 @@ use crate::zone_problems;
 use crate::zone_search::FurtherSearch;
 use crate::zones::{MAX_USED_ZONES, PARALLEL_LISTINGS, RecordZones, TIME_LIMIT, UnlistedContext};
 use dynflare_config::{ClaimedNames, Settings};
+use dynflare_core::Timestamp;
 use dynflare_core::address::Prefix;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::Record;
@@ -53,7 +54,7 @@ pub(crate) struct DueZones {
     unlisted: UnlistedState,
     /// The zones that are only due because the user has asked for the check.
     requested: BTreeSet<ZoneQuery>,
-    started: u64,
+    started: Timestamp,
     time_limit: Duration,
 }
 
@@ -62,7 +63,7 @@ pub struct DueListings {
     listings: Vec<ZoneListing>,
     /// The further zones that each search has found.
     searches: Vec<(ZoneQuery, BTreeSet<DomainName>)>,
-    started: u64,
+    started: Timestamp,
 }
 
 impl DueZones {
@@ -71,7 +72,7 @@ impl DueZones {
         context: UnlistedContext<'_>,
         zones: &RecordZones<'_>,
         origin: CheckOrigin,
-        now: u64,
+        now: Timestamp,
     ) -> Option<Self> {
         let state = context.state.lock();
         let unlisted = state.unlisted();
@@ -188,7 +189,7 @@ impl DueListings {
         self,
         settings: &Settings,
         state: &mut SavedState,
-        now: u64,
+        now: Timestamp,
     ) -> LeftBehindAnnouncement {
         let mut hostnames = self.examine(settings, state);
         for (job, zones) in self.searches {

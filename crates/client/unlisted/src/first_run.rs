@@ -6,6 +6,7 @@
 use crate::address_facts::{addresses, desired_address};
 use crate::zones::{MAX_USED_ZONES, PARALLEL_LISTINGS, RecordZones, TIME_LIMIT, UnlistedContext};
 use dynflare_config::ClaimedNames;
+use dynflare_core::Timestamp;
 use dynflare_core::address::Family;
 use dynflare_core::address::is_placeholder;
 use dynflare_core::record::zone::ZoneQuery;
@@ -66,7 +67,7 @@ impl FirstChanges {
         &self,
         context: UnlistedContext<'_>,
         zones: &RecordZones<'_>,
-        now: u64,
+        now: Timestamp,
     ) -> Vec<ListableZone> {
         if self.zones.is_empty() {
             return Vec::new();

@@ -26,6 +26,7 @@ mod tests;
 
 use dynflare_config::following::{FollowRule, is_public};
 use dynflare_config::{RecordSettings, Settings};
+use dynflare_core::Timestamp;
 use dynflare_core::address::{Family, is_placeholder};
 use dynflare_core::desired::{OwnerMark, Ownership, RecordTemplate, TakeoverPolicy};
 use dynflare_core::name::DomainName;
@@ -62,7 +63,7 @@ pub(crate) struct AddressFacts {
     /// Those that a job with other sources has published.
     pub(crate) of_other_jobs: BTreeSet<IpAddr>,
     /// When a configured record has first got each address, if that was within the last 65 minutes.
-    pub(crate) arrivals: BTreeMap<IpAddr, u64>,
+    pub(crate) arrivals: BTreeMap<IpAddr, Timestamp>,
     /// What these records had before, in both families: a detour can replace the A record and
     /// create the AAAA record, and the sites of the VPS have both addresses.
     pub(crate) overwritten: BTreeSet<IpAddr>,
@@ -128,7 +129,7 @@ pub(crate) fn note_check(
     unlisted: &mut UnlistedState,
     settings: &Settings,
     facts: &AddressFacts,
-    now: u64,
+    now: Timestamp,
 ) -> Vec<IpAddr> {
     let is_on = settings.general.update_unlisted.value;
     let hostnames = settings.known_records().map(RecordSettings::name);
@@ -165,7 +166,7 @@ pub(crate) fn note_check(
 }
 
 /// Notes which addresses are this machine's own, and which of them have been replaced.
-fn note_own_addresses(unlisted: &mut UnlistedState, facts: &AddressFacts, now: u64) {
+fn note_own_addresses(unlisted: &mut UnlistedState, facts: &AddressFacts, now: Timestamp) {
     let AddressFacts { detected, published, of_other_jobs, with_two_lines, doubts, .. } = facts;
 
     let mut replaced = unlisted.current_addresses();
@@ -197,7 +198,12 @@ fn note_own_addresses(unlisted: &mut UnlistedState, facts: &AddressFacts, now: u
 
 /// Whether a zone must be listed because of a new address: to save its list, or because its
 /// hostnames have not followed yet.
-pub(crate) fn is_due(unlisted: &UnlistedState, zone: &ZoneQuery, target: IpAddr, now: u64) -> bool {
+pub(crate) fn is_due(
+    unlisted: &UnlistedState,
+    zone: &ZoneQuery,
+    target: IpAddr,
+    now: Timestamp,
+) -> bool {
     let Some(stay) = stays::new_stay(unlisted, target, now) else { return false };
     match stay.zones.get(zone) {
         Some(progress) if progress.is_closed => false,
@@ -213,7 +219,7 @@ pub(crate) fn is_search_due(
     unlisted: &UnlistedState,
     job: &ZoneQuery,
     target: IpAddr,
-    now: u64,
+    now: Timestamp,
 ) -> bool {
     let Some(stay) = stays::new_stay(unlisted, target, now) else { return false };
     let is_due = |zone| is_due(unlisted, &ZoneQuery::new(&job.account, zone), target, now);
@@ -227,7 +233,7 @@ pub(crate) fn plan_zone(
     listing: &ZoneListing,
     targets: &[IpAddr],
     config: &ConfigFacts<'_>,
-    now: u64,
+    now: Timestamp,
 ) -> ZonePlan {
     let zone = ZoneQuery::new(&listing.account, listing.zone.name());
     let mut plan = ZonePlan::default();
@@ -263,7 +269,7 @@ pub(crate) fn forecast(
     settings: &Settings,
     facts: &AddressFacts,
     listings: &[ZoneListing],
-    now: u64,
+    now: Timestamp,
 ) -> HostnameForecast {
     let config = ConfigFacts::new(settings, state);
     let mut unlisted = state.unlisted().clone();

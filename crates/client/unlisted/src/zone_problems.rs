@@ -5,6 +5,7 @@
 //! has an old address. It does not affect health checks or exit codes.
 
 use dynflare_config::Settings;
+use dynflare_core::Timestamp;
 use dynflare_core::failure::problem::{ProblemEnd, ProblemKey};
 use dynflare_core::fault::Fault;
 use dynflare_core::record::zone::ZoneQuery;
@@ -22,7 +23,7 @@ pub(crate) fn note_failure(
     zone: &ZoneQuery,
     (fault, hostnames): (&Fault, &BTreeSet<String>),
     settings: &Settings,
-    now: u64,
+    now: Timestamp,
 ) {
     let is_temporary = fault.class.policy().is_temporary();
     let hint = if is_temporary {
@@ -53,7 +54,7 @@ pub(crate) fn note_listing(
     state: &mut SavedState,
     zone: &ZoneQuery,
     outdated: &BTreeSet<String>,
-    now: u64,
+    now: Timestamp,
 ) {
     let key = ProblemKey::of_zone(zone);
     let Some(problem) = state.problems.get(&key) else { return };
@@ -91,7 +92,7 @@ pub(crate) fn zones_with_outdated_hostnames(state: &SavedState) -> BTreeSet<Zone
 
 /// Ends the problems once no job has the setting, and those of zones that are no longer listed, for
 /// example because the user has given up the domain.
-pub(crate) fn end_obsolete(state: &mut SavedState, settings: &Settings, now: u64) {
+pub(crate) fn end_obsolete(state: &mut SavedState, settings: &Settings, now: Timestamp) {
     let is_on = settings.general.update_unlisted.value || state.unlisted().following().is_on();
 
     let mut ends = Vec::new();
@@ -101,7 +102,7 @@ pub(crate) fn end_obsolete(state: &mut SavedState, settings: &Settings, now: u64
         }
         if !is_on {
             ends.push((key.clone(), ProblemEnd::Disabled));
-        } else if now.saturating_sub(problem.last_seen) >= UnlistedState::MAX_AGE {
+        } else if now.since(problem.last_seen) >= UnlistedState::MAX_AGE {
             ends.push((key.clone(), ProblemEnd::Removed));
         }
     }

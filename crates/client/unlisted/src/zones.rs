@@ -4,6 +4,7 @@
 use crate::zone_search::{self, CheckedRecord, FurtherSearch};
 use dynflare_config::following::{FollowEffect, FollowObstacle};
 use dynflare_config::{RecordSettings, Settings};
+use dynflare_core::Timestamp;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::zone::ZoneQuery;
 use dynflare_core::saved_state::{SavedState, UnlistedState};
@@ -56,7 +57,7 @@ impl UnlistedContext<'_> {
         zones: &RecordZones<'_>,
         state: &SavedState,
         is_due: impl Fn(&ZoneQuery) -> bool,
-        now: u64,
+        now: Timestamp,
     ) -> Vec<ListableZone> {
         let Self { settings, setup, .. } = self;
         let located = zones.iter().enumerate().filter_map(|(index, zone)| Some((index, (*zone)?)));
@@ -103,7 +104,7 @@ fn saved_id(
     record: &RecordSettings,
     zone: &DomainName,
     state: &SavedState,
-    now: u64,
+    now: Timestamp,
 ) -> Option<String> {
     let query = ZoneQuery::new(&record.account, record.zone.as_ref().unwrap_or(record.name()));
     let known = state.zones.find(&query, now).filter(|known| known.zone == *zone)?;

@@ -35,6 +35,7 @@ pub use recent_events::RecentEvents;
 pub use records::name_address;
 pub use route::PageRoute;
 
+use dynflare_core::Timestamp;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_messages::shell::adapt_commands;
@@ -58,8 +59,8 @@ pub struct PageContent<'a> {
     pub status: &'a DaemonStatus,
     /// The events, oldest first.
     pub events: &'a [HistoryEvent],
-    /// The time, in seconds since 1970-01-01 UTC.
-    pub now: u64,
+    /// The time.
+    pub now: Timestamp,
     /// The clock for the displayed times.
     pub clock: &'a TimeFormatter,
     /// The surroundings.
@@ -186,17 +187,17 @@ fn section(id: &str, title: &str, content: &Markup) -> Markup {
 }
 
 /// A point in time, in the daemon's time zone. The script shows it in that of the browser.
-fn time(page: PageContent<'_>, at: u64) -> Markup {
+fn time(page: PageContent<'_>, at: Timestamp) -> Markup {
     let label = format!("{} {}", page.clock.format_minute(at), page.clock.format_zone(at));
     html! { span.moment { (time_element(page, at, &label)) } }
 }
 
 /// The time since an event. A tooltip shows the point in time.
-fn ago(page: PageContent<'_>, at: u64) -> Markup {
+fn ago(page: PageContent<'_>, at: Timestamp) -> Markup {
     time_element(page, at, &format_ago(at, page.now))
 }
 
-fn time_element(page: PageContent<'_>, at: u64, label: &str) -> Markup {
+fn time_element(page: PageContent<'_>, at: Timestamp, label: &str) -> Markup {
     html! {
         time datetime=(TimeFormatter::format_rfc3339(at)) title=(page.clock.format(at)) { (label) }
     }

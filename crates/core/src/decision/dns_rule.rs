@@ -10,6 +10,7 @@
 //! overdue warning. A record is *proven* at Cloudflare, or once a public name server has returned
 //! it.
 
+use crate::Timestamp;
 use crate::address::has_only_local_addresses;
 use crate::address::is_proxy_address;
 use crate::decision::PUBLICATION_TIME;
@@ -58,7 +59,7 @@ pub enum DnsObservation<'a> {
     NoValues,
 }
 
-/// What is known about a record without DNS. Times are in seconds since 1970-01-01 UTC.
+/// What is known about a record without DNS.
 #[derive(Clone, Copy, Debug)]
 pub struct DnsFacts<'a> {
     /// The values that the provider has.
@@ -74,9 +75,9 @@ pub struct DnsFacts<'a> {
     /// How many seconds a write-only provider may need to publish, if that is unusually long.
     pub publication_time: Option<u64>,
     /// When these values were written or first read, if that is known.
-    pub written: Option<u64>,
+    pub written: Option<Timestamp>,
     /// The current time.
-    pub now: u64,
+    pub now: Timestamp,
 }
 
 /// What the looks of one check show.
@@ -276,8 +277,8 @@ impl DnsFacts<'_> {
 
     /// Whether there is a time, and it is less than `seconds` away. The clock may have been set
     /// back.
-    fn is_within(&self, time: Option<u64>, seconds: u64) -> bool {
-        time.is_some_and(|time| time.abs_diff(self.now) < seconds)
+    fn is_within(&self, time: Option<Timestamp>, seconds: u64) -> bool {
+        time.is_some_and(|time| time.distance(self.now) < seconds)
     }
 }
 

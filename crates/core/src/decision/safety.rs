@@ -4,6 +4,7 @@
 //! way that only shows over time or in large numbers. A refusal is a normal result: the record
 //! stays unchanged, and the report contains the reason.
 
+use crate::Timestamp;
 use crate::address::{Family, Prefix};
 use crate::plan::PlanEffect;
 use crate::quorum;
@@ -107,15 +108,14 @@ impl SafetyRefusal {
     }
 }
 
-/// Checks whether the changes of a plan can be made now. `now` is in seconds since 1970-01-01 UTC,
-/// and `recent` contains earlier changes of the same record set. Problems that need the user are
-/// reported before those that resolve over time.
+/// Checks whether the changes of a plan can be made now. `recent` contains earlier changes of the
+/// same record set. Problems that need the user are reported before those that resolve over time.
 ///
 /// If the clock was set back, changes with a future time count as equally far in the past.
 pub fn check(
     effect: &PlanEffect,
     recent: &[PastChange],
-    now: u64,
+    now: Timestamp,
     limits: &SafetyLimits,
 ) -> Result<(), SafetyRefusal> {
     addresses(effect, limits)?;
@@ -134,17 +134,17 @@ pub fn has_returned(rtype: RecordType, recent: &[PastChange], window: u64) -> bo
     let mut replacements = recent.iter().rev().filter(is_replacement);
     replacements.next().is_some_and(|last| {
         replacements.any(|change| {
-            change.at.abs_diff(last.at) < window
+            change.at.distance(last.at) < window
                 && restored_value(rtype, &last.to, change).is_some()
         })
     })
 }
 
 /// The changes in the last hour that have written the same values as the one before them.
-pub fn corrections(recent: &[PastChange], now: u64) -> impl Iterator<Item = &PastChange> {
+pub fn corrections(recent: &[PastChange], now: Timestamp) -> impl Iterator<Item = &PastChange> {
     let repeats =
         recent.windows(2).filter(|pair| !pair[1].to.is_empty() && pair[0].to == pair[1].to);
-    repeats.map(|pair| &pair[1]).filter(move |change| change.at.abs_diff(now) < HOUR)
+    repeats.map(|pair| &pair[1]).filter(move |change| change.at.distance(now) < HOUR)
 }
 
 /// The first of the added values that an earlier change has removed.
@@ -174,14 +174,14 @@ fn addresses(effect: &PlanEffect, limits: &SafetyLimits) -> Result<(), SafetyRef
 fn flapping(
     effect: &PlanEffect,
     recent: &[PastChange],
-    now: u64,
+    now: Timestamp,
     limits: &SafetyLimits,
 ) -> Result<(), SafetyRefusal> {
     if effect.removed.is_empty() {
         return Ok(());
     }
     for change in recent.iter().rev() {
-        let age = change.at.abs_diff(now);
+        let age = change.at.distance(now);
         if let Some(value) = restored_value(effect.key.rtype, &effect.added, change)
             && age < limits.flap_window
         {
@@ -198,13 +198,13 @@ fn flapping(
 fn rate(
     effect: &PlanEffect,
     recent: &[PastChange],
-    now: u64,
+    now: Timestamp,
     limits: &SafetyLimits,
 ) -> Result<(), SafetyRefusal> {
     let counted =
         recent.iter().filter(|change| effect.added.is_empty() || change.from != change.to);
     let mut ages: Vec<u64> =
-        counted.map(|change| change.at.abs_diff(now)).filter(|age| *age < HOUR).collect();
+        counted.map(|change| change.at.distance(now)).filter(|age| *age < HOUR).collect();
     ages.sort_unstable();
     let Some(last_allowed) = limits.changes_per_hour.checked_sub(1) else {
         return Err(SafetyRefusal::Rate { limit: 0, wait: HOUR });

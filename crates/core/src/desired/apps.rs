@@ -17,6 +17,7 @@
 //! The label disappears when the container stops, and the name would get the public address. So a
 //! container's `source` and `proxied` are kept as long as another platform has the name.
 
+use crate::Timestamp;
 use crate::desired::record_policy::Absence;
 use crate::name::DomainName;
 use crate::serialization::map_changes::apply_changes;
@@ -195,7 +196,7 @@ impl SavedAppName {
         self.unconfirmed = true;
     }
 
-    fn note_missing(&mut self, now: u64, grace: u64) {
+    fn note_missing(&mut self, now: Timestamp, grace: u64) {
         self.absence = Some(Absence::observed(self.absence, now, self.period(grace)));
     }
 }
@@ -217,10 +218,16 @@ fn is_of_platform(group: &str, platform: &str) -> bool {
 }
 
 impl AppNames {
-    /// Notes the answer of a platform at `now`, in seconds since 1970-01-01 UTC. Its groups without
-    /// a list are unknown; if it did not answer, these are all of them. `grace` is the grace period
-    /// in seconds. Noting an answer again with the same time has no effect.
-    pub fn note_answer(&mut self, platform: &str, answer: &PlatformAnswer, now: u64, grace: u64) {
+    /// Notes the answer of a platform at `now`. Its groups without a list are unknown; if it did
+    /// not answer, these are all of them. `grace` is the grace period in seconds. Noting an answer
+    /// again with the same time has no effect.
+    pub fn note_answer(
+        &mut self,
+        platform: &str,
+        answer: &PlatformAnswer,
+        now: Timestamp,
+        grace: u64,
+    ) {
         let mut requested: BTreeMap<String, BTreeMap<&DomainName, &RequestedName>> =
             BTreeMap::new();
         for list in &answer.lists {

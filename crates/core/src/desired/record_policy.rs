@@ -5,6 +5,8 @@
 //! not only time. A machine that was asleep, off, or had a wrong clock therefore does not mistake a
 //! single observation for a long absence.
 
+use crate::Timestamp;
+
 /// What happens to values created by Dynflare that are no longer needed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum CleanupPolicy {
@@ -54,22 +56,21 @@ impl Default for RecordPolicy {
 
 /// The time of an observation that does not count. No later one is after it, so no time lies in
 /// between.
-const NEVER: u64 = u64::MAX;
+const NEVER: Timestamp = Timestamp::MAX;
 
 /// How long it has been certain that there is no address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Absence {
-    /// When this was last observed, in seconds since 1970-01-01 UTC. [`NEVER`] after an
-    /// interruption.
-    pub seen: u64,
+    /// When this was last observed. [`NEVER`] after an interruption.
+    pub seen: Timestamp,
     /// The duration that counts up to then, in seconds.
     pub lasted: u64,
 }
 
 impl Absence {
     /// Starts with the first observation.
-    pub fn begin(now: u64) -> Self {
+    pub fn begin(now: Timestamp) -> Self {
         Self { seen: now, lasted: 0 }
     }
 
@@ -78,16 +79,16 @@ impl Absence {
     /// successive observations are therefore needed. An absence that has reached `grace` does not
     /// change.
     #[must_use]
-    pub fn extended(self, now: u64, grace: u64) -> Self {
+    pub fn extended(self, now: Timestamp, grace: u64) -> Self {
         if self.left(grace) == 0 && !self.is_interrupted() {
             return self;
         }
-        let elapsed = now.saturating_sub(self.seen).min(grace.div_ceil(2));
+        let elapsed = now.since(self.seen).min(grace.div_ceil(2));
         Self { seen: now, lasted: self.lasted.saturating_add(elapsed) }
     }
 
     /// Continues an `earlier` absence with another observation, or starts one.
-    pub(crate) fn observed(earlier: Option<Self>, now: u64, grace: u64) -> Self {
+    pub(crate) fn observed(earlier: Option<Self>, now: Timestamp, grace: u64) -> Self {
         earlier.map_or(Self::begin(now), |earlier| earlier.extended(now, grace))
     }
 
@@ -125,9 +126,10 @@ pub enum GraceState {
 mod tests {
     use super::*;
 
-    fn looks(times: &[u64], grace: u64) -> Absence {
-        let (first, rest) = times.split_first().expect("at least one observation");
-        rest.iter().fold(Absence::begin(*first), |absence, now| absence.extended(*now, grace))
+    fn looks(offsets: &[u64], grace: u64) -> Absence {
+        let mut times = offsets.iter().copied().map(Timestamp::from_secs);
+        let first = times.next().expect("at least one observation");
+        times.fold(Absence::begin(first), |absence, now| absence.extended(now, grace))
     }
 
     #[test]
@@ -155,11 +157,17 @@ mod tests {
     fn after_an_interruption_enough_time_for_a_restart_is_left() {
         let interrupted = looks(&[0, 300, 599], 600).interrupted(600);
         assert_eq!(
-            interrupted.extended(100_000, 600).left(600),
+            interrupted.extended(Timestamp::from_secs(100_000), 600).left(600),
             600,
             "the time in between does not count"
         );
-        assert_eq!(interrupted.extended(100_000, 600).extended(100_060, 600).left(600), 540);
+        assert_eq!(
+            interrupted
+                .extended(Timestamp::from_secs(100_000), 600)
+                .extended(Timestamp::from_secs(100_060), 600)
+                .left(600),
+            540
+        );
         let day = 24 * 60 * 60;
         assert_eq!(looks(&[0, day / 2, day], day).interrupted(day).left(day), DEFAULT_GRACE);
         assert_eq!(
@@ -171,8 +179,8 @@ mod tests {
 
     #[test]
     fn without_a_grace_period_one_observation_is_enough() {
-        assert_eq!(Absence::begin(5).left(0), 0);
+        assert_eq!(Absence::begin(Timestamp::from_secs(5)).left(0), 0);
         let long = looks(&[0, 300, 600], 600);
-        assert_eq!(long.extended(10_000, 600), long);
+        assert_eq!(long.extended(Timestamp::from_secs(10_000), 600), long);
     }
 }

@@ -12,6 +12,7 @@
 //! whether that deserves a further alarm. The user may then enter the address by hand, so each
 //! further address gets another one, but at most one in six hours.
 
+use crate::Timestamp;
 use crate::failure::incident::impact::{FailureImpact, ImpactTracker};
 use crate::record::AccountRrSetKey;
 #[cfg(feature = "serde")]
@@ -32,8 +33,8 @@ const FURTHER_ALARM_INTERVAL: u64 = 6 * 60 * 60;
 /// The state of a failing record in the scheduler.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Incident {
-    /// When the first failure was detected, in seconds since 1970-01-01 UTC.
-    pub since: u64,
+    /// When the first failure was detected.
+    pub since: Timestamp,
     /// The number of successive failures.
     pub times: u32,
     /// Which notification was sent.
@@ -47,7 +48,7 @@ pub struct Incident {
 
 impl Incident {
     /// An incident with a single failure at this time, of which the user does not know.
-    pub fn begin(since: u64) -> Self {
+    pub fn begin(since: Timestamp) -> Self {
         Self {
             since,
             times: 1,
@@ -76,14 +77,14 @@ pub enum SentNotification {
     Refused,
 }
 
-/// An incident as stored between processes. Times are in seconds since 1970-01-01 UTC.
+/// An incident as stored between processes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct IncidentEntry {
     /// When the first failure was detected.
-    pub since: u64,
+    pub since: Timestamp,
     /// When the record last failed.
-    pub last: u64,
+    pub last: Timestamp,
     /// The number of successive failures.
     pub times: u32,
     /// Which notification was sent.
@@ -107,7 +108,7 @@ pub struct IncidentEntry {
     pub impact: Option<FailureImpact>,
     /// Since when the record has lacked its values, if `impact` does not say that.
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
-    pub probably_outdated_since: Option<u64>,
+    pub probably_outdated_since: Option<Timestamp>,
     /// For how many seconds the record has lacked its address in periods that are over.
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
     pub earlier_outdated_seconds: u64,
@@ -121,7 +122,7 @@ pub struct IncidentEntry {
     pub reported_addresses: Vec<String>,
     /// When the last further alarm was sent.
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
-    pub last_further_alarm: Option<u64>,
+    pub last_further_alarm: Option<Timestamp>,
     /// Whether a task has updated the record since. A task sends no notifications, so the incident
     /// stays until the next check has reported its end.
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
@@ -143,9 +144,9 @@ impl IncidentEntry {
     }
 
     /// For how many seconds of the incident the record is known to have lacked its address.
-    pub fn outdated_seconds(&self, now: u64) -> u64 {
+    pub fn outdated_seconds(&self, now: Timestamp) -> u64 {
         let current = match self.impact {
-            Some(FailureImpact::WrongAddress { since, .. }) => now.saturating_sub(since),
+            Some(FailureImpact::WrongAddress { since, .. }) => now.since(since),
             Some(FailureImpact::RightAddress | FailureImpact::Unknown) | None => 0,
         };
         self.earlier_outdated_seconds.saturating_add(current)
@@ -158,12 +159,12 @@ impl IncidentEntry {
 
     /// Whether the user has yet to learn that the record lacks these addresses, and may be told
     /// now.
-    pub fn needs_further_alarm(&self, desired: &[String], now: u64) -> bool {
+    pub fn needs_further_alarm(&self, desired: &[String], now: Timestamp) -> bool {
         let reported = &self.reported_addresses;
         let has_other_addresses =
             !reported.is_empty() && !desired.is_empty() && reported != desired;
         let is_postponed =
-            self.last_further_alarm.is_some_and(|at| at.abs_diff(now) < FURTHER_ALARM_INTERVAL);
+            self.last_further_alarm.is_some_and(|at| at.distance(now) < FURTHER_ALARM_INTERVAL);
 
         (!self.is_known_as_outdated() || has_other_addresses) && !is_postponed
     }
@@ -215,7 +216,7 @@ impl Incidents {
     }
 
     /// Notes the current incident of a record, with the reason for its last failure.
-    pub fn note(&mut self, key: &AccountRrSetKey, incident: Incident, cause: &str, now: u64) {
+    pub fn note(&mut self, key: &AccountRrSetKey, incident: Incident, cause: &str, now: Timestamp) {
         let Incident { since, times, known, is_known_as_temporary, needs_user } = incident;
         let earlier = self.of(key);
         let continued = earlier.filter(|earlier| earlier.since == since);
@@ -271,7 +272,7 @@ impl Incidents {
     }
 
     /// Notes an alarm whose only news is the outdated address.
-    pub fn note_further_alarm(&mut self, key: &AccountRrSetKey, now: u64) {
+    pub fn note_further_alarm(&mut self, key: &AccountRrSetKey, now: Timestamp) {
         if let Some(entry) = self.0.get_mut(key) {
             entry.last_further_alarm = Some(now);
         }
@@ -286,7 +287,7 @@ impl Incidents {
     }
 
     /// Notes that a task has updated a record, which may have an incident.
-    pub fn note_repaired(&mut self, key: &AccountRrSetKey, now: u64) {
+    pub fn note_repaired(&mut self, key: &AccountRrSetKey, now: Timestamp) {
         if let Some(entry) = self.0.get_mut(key) {
             entry.earlier_outdated_seconds = entry.outdated_seconds(now);
             entry.impact = None;
@@ -301,8 +302,8 @@ impl Incidents {
     }
 
     /// Removes incidents of records that have not been checked for a long time.
-    pub fn prune(&mut self, now: u64) {
-        self.0.retain(|_, entry| now.saturating_sub(entry.last) < FORGOTTEN_AFTER);
+    pub fn prune(&mut self, now: Timestamp) {
+        self.0.retain(|_, entry| now.since(entry.last) < FORGOTTEN_AFTER);
     }
 
     /// Whether both contain the same notifications. Incidents without a notification are ignored.

@@ -8,8 +8,7 @@
 //! outage does not repair a revoked token.
 //!
 //! A check lets each record [join](OpenProblems::join) and [leave](OpenProblems::leave) problems,
-//! and then [takes](OpenProblems::take_ended) those without records. Times are in seconds since
-//! 1970-01-01 UTC.
+//! and then [takes](OpenProblems::take_ended) those without records.
 
 mod key;
 mod open_problem;
@@ -19,6 +18,7 @@ mod tests;
 pub use key::{ProblemKey, RefusalReason};
 pub use open_problem::{OpenProblem, OutdatedTime, ProblemEnd, ProblemStage, ProblemText};
 
+use crate::Timestamp;
 use crate::failure::incident::{FORGOTTEN_AFTER, cause_without_details};
 use crate::record::AccountRrSetKey;
 use crate::serialization::map_changes::apply_changes;
@@ -30,7 +30,7 @@ use alloc::vec::Vec;
 use open_problem::is_before_clock_was_set;
 
 /// The earliest time that a correct clock can show: 2025-01-01.
-pub const EARLIEST_TIME: u64 = 1_735_689_600;
+pub const EARLIEST_TIME: Timestamp = Timestamp::from_secs(1_735_689_600);
 
 /// After how many seconds without a sign of life Dynflare counts as not running.
 pub const GAP_TIME: u64 = 2 * HOUR;
@@ -63,7 +63,7 @@ struct RecordRow {
 struct Membership {
     #[cfg_attr(feature = "serde", serde(flatten))]
     key: ProblemKey,
-    since: u64,
+    since: Timestamp,
     /// How many checks have seen it while the problem was brief.
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
     checks: u32,
@@ -110,7 +110,7 @@ impl OpenProblems {
         record: &AccountRrSetKey,
         key: &ProblemKey,
         text: ProblemText,
-        now: u64,
+        now: Timestamp,
     ) -> ProblemAge {
         let is_brief = self.note_seen(key, text, now).stage == ProblemStage::Brief;
 
@@ -124,7 +124,7 @@ impl OpenProblems {
         }
         membership.checks = membership.checks.saturating_add(is_brief.into());
 
-        let seconds = now.saturating_sub(membership.since);
+        let seconds = now.since(membership.since);
         let age = ProblemAge { checks: membership.checks, seconds };
         problems.insert(0, membership);
         age
@@ -137,17 +137,22 @@ impl OpenProblems {
         key: &ProblemKey,
         text: ProblemText,
         hostnames: impl IntoIterator<Item = &'a str>,
-        now: u64,
+        now: Timestamp,
     ) -> ProblemAge {
         let problem = self.note_seen(key, text, now);
         problem.hostnames.extend(hostnames.into_iter().map(Into::into));
         if problem.stage == ProblemStage::Brief {
             problem.checks = problem.checks.saturating_add(1);
         }
-        ProblemAge { checks: problem.checks, seconds: now.saturating_sub(problem.since) }
+        ProblemAge { checks: problem.checks, seconds: now.since(problem.since) }
     }
 
-    fn note_seen(&mut self, key: &ProblemKey, text: ProblemText, now: u64) -> &mut OpenProblem {
+    fn note_seen(
+        &mut self,
+        key: &ProblemKey,
+        text: ProblemText,
+        now: Timestamp,
+    ) -> &mut OpenProblem {
         let new = || OpenProblem { since: now, ..OpenProblem::default() };
         let problem = self.open.entry(key.clone()).or_insert_with(new);
         problem.note_seen(text, now);
@@ -156,7 +161,12 @@ impl OpenProblems {
 
     /// Notes that a problem has begun before the check that has found it. `outdated_seconds` is the
     /// part of that time in which a record had an old address.
-    pub fn note_earlier_start(&mut self, key: &ProblemKey, start: u64, outdated_seconds: u64) {
+    pub fn note_earlier_start(
+        &mut self,
+        key: &ProblemKey,
+        start: Timestamp,
+        outdated_seconds: u64,
+    ) {
         if let Some(problem) = self.open.get_mut(key)
             && start < problem.since
             && !is_before_clock_was_set(start, problem.since)
@@ -200,7 +210,7 @@ impl OpenProblems {
         record: &AccountRrSetKey,
         is_over: impl Fn(&ProblemKey) -> bool,
         reason: ProblemEnd,
-        now: u64,
+        now: Timestamp,
     ) {
         let Some(row) = self.records.get_mut(record) else { return };
         for Membership { key, .. } in row.problems.extract_if(.., |one| is_over(&one.key)) {
@@ -217,7 +227,7 @@ impl OpenProblems {
     }
 
     /// Ends a problem that is not about records.
-    pub fn end(&mut self, key: &ProblemKey, reason: ProblemEnd, now: u64) {
+    pub fn end(&mut self, key: &ProblemKey, reason: ProblemEnd, now: Timestamp) {
         if let Some(problem) = self.open.get_mut(key) {
             problem.last_seen = now;
             problem.end = Some(reason);
@@ -226,7 +236,7 @@ impl OpenProblems {
 
     /// Completes a check: removes the problems that are over, and returns those of them that the
     /// history gets.
-    pub fn take_ended(&mut self, now: u64) -> Vec<EndedProblem> {
+    pub fn take_ended(&mut self, now: Timestamp) -> Vec<EndedProblem> {
         let mut has_outdated_record: BTreeMap<&ProblemKey, bool> = BTreeMap::new();
         for row in self.records.values() {
             for Membership { key, .. } in &row.problems {
@@ -255,9 +265,8 @@ impl OpenProblems {
     }
 
     /// Ends the problems that no check has seen for a long time.
-    fn take_forgotten(&mut self, now: u64) -> Vec<EndedProblem> {
-        let is_old =
-            |problem: &OpenProblem| now.saturating_sub(problem.last_seen) >= FORGOTTEN_AFTER;
+    fn take_forgotten(&mut self, now: Timestamp) -> Vec<EndedProblem> {
+        let is_old = |problem: &OpenProblem| now.since(problem.last_seen) >= FORGOTTEN_AFTER;
         let old = self.all().filter(|(_, problem)| is_old(problem));
 
         let keys: Vec<_> = old.map(|(key, _)| key.clone()).collect();
@@ -271,9 +280,9 @@ impl OpenProblems {
         &mut self,
         key: &ProblemKey,
         is_checked: impl Fn(&AccountRrSetKey) -> bool,
-        now: u64,
+        now: Timestamp,
     ) -> Option<EndedProblem> {
-        let is_stale = now.saturating_sub(self.open.get(key)?.last_seen) > GAP_TIME;
+        let is_stale = now.since(self.open.get(key)?.last_seen) > GAP_TIME;
         if !is_stale || self.members(key).any(is_checked) {
             return None;
         }
@@ -282,7 +291,7 @@ impl OpenProblems {
 
     /// Splits all problems at a time in which Dynflare did not run. Returns the earlier parts that
     /// the history gets.
-    pub fn split_at_gap(&mut self, start: u64, end: u64) -> Vec<EndedProblem> {
+    pub fn split_at_gap(&mut self, start: Timestamp, end: Timestamp) -> Vec<EndedProblem> {
         let mut parts = Vec::new();
         for (key, problem) in &mut self.open {
             parts.push((key.clone(), problem.split(start, end)));
@@ -325,7 +334,9 @@ impl OpenProblems {
     /// writing its state after each failed check, and it still does so once an hour.
     pub(crate) fn is_equivalent_to(&self, other: &Self) -> bool {
         let [own, others] = [self, other].map(|problems| {
-            let open = problems.all().map(|(key, one)| (key, one.essence(), one.last_seen / HOUR));
+            let open = problems
+                .all()
+                .map(|(key, one)| (key, one.essence(), one.last_seen.as_secs() / HOUR));
             let rows = problems.records.iter().map(|(record, row)| {
                 (record, row.is_outdated, problems.of_record(record).collect::<Vec<_>>())
             });

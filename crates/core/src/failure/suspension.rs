@@ -5,6 +5,7 @@
 //! few minutes. It ends after its time, or when the refused settings have changed, which a digest
 //! of them shows.
 
+use crate::Timestamp;
 use crate::failure::suspension::waits::WaitPeriod;
 use crate::fault::{Fault, FaultClass};
 use crate::name::DomainName;
@@ -38,12 +39,11 @@ pub struct Suspension {
     /// The reply of the provider, without secrets.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub said: Option<String>,
-    /// The time of the answer, in seconds since 1970-01-01 UTC. If retries got the same answer, the
-    /// time of the first.
-    pub since: u64,
+    /// The time of the answer. If retries got the same answer, the time of the first.
+    pub since: Timestamp,
     /// When it ends; `None` if it does not end by itself.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
-    pub until: Option<u64>,
+    pub until: Option<Timestamp>,
     /// The salt of the digest.
     pub salt: u64,
     /// A short salted digest of the refused settings. It shows whether they have changed, but is
@@ -55,15 +55,15 @@ impl Suspension {
     /// The remaining period at `now`; `None` if the suspension has ended. If the clock was set
     /// back, the period is at most the original one. If it was set back by more than that, the
     /// suspension has ended.
-    pub fn remaining(&self, now: u64) -> Option<SuspensionPeriod> {
+    pub fn remaining(&self, now: Timestamp) -> Option<SuspensionPeriod> {
         let Some(period) = self.period() else { return Some(SuspensionPeriod::UntilChanged) };
-        let remaining = period.end().saturating_sub(now).min(period.seconds);
+        let remaining = period.end().since(now).min(period.seconds);
         period.is_running(now).then(|| SuspensionPeriod::For(Duration::from_secs(remaining)))
     }
 
     /// Its start and its length. `None` if it does not end by itself.
     pub fn period(&self) -> Option<WaitPeriod> {
-        Some(WaitPeriod { start: self.since, seconds: self.until?.saturating_sub(self.since) })
+        Some(WaitPeriod { start: self.since, seconds: self.until?.since(self.since) })
     }
 
     /// The answer as a fault, without its time.
@@ -95,7 +95,7 @@ impl Suspensions {
         &self,
         account: &str,
         name: &DomainName,
-        now: u64,
+        now: Timestamp,
     ) -> Option<(&SuspensionScope, &Suspension)> {
         self.of_name(account, name).find(|(_, suspension)| suspension.remaining(now).is_some())
     }
@@ -110,7 +110,12 @@ impl Suspensions {
     }
 
     /// The wait that the provider has named for a name or its account, and that ends last.
-    pub fn requested(&self, account: &str, name: &DomainName, now: u64) -> Option<&Suspension> {
+    pub fn requested(
+        &self,
+        account: &str,
+        name: &DomainName,
+        now: Timestamp,
+    ) -> Option<&Suspension> {
         let suspensions = self.of_name(account, name).map(|(_, suspension)| suspension);
         suspensions
             .filter(|suspension| suspension.period().is_some_and(|period| period.is_running(now)))
@@ -153,13 +158,13 @@ impl Suspensions {
 mod tests {
     use super::*;
 
-    fn stop(until: Option<u64>) -> Suspension {
+    fn stop(until: Option<Timestamp>) -> Suspension {
         let description = String::from("refused");
         Suspension {
             class: FaultClass::Denied,
             what: description,
             said: None,
-            since: 1_000,
+            since: Timestamp::from_secs(1_000),
             until,
             salt: 7,
             mark: [1, 2, 3],
@@ -168,24 +173,31 @@ mod tests {
 
     #[test]
     fn a_suspension_ends_at_its_time_or_never() {
-        let half_an_hour = stop(Some(2_800));
+        let half_an_hour = stop(Some(Timestamp::from_secs(2_800)));
         assert_eq!(
-            half_an_hour.remaining(1_000),
+            half_an_hour.remaining(Timestamp::from_secs(1_000)),
             Some(SuspensionPeriod::For(Duration::from_secs(1_800)))
         );
         assert_eq!(
-            half_an_hour.remaining(2_799),
+            half_an_hour.remaining(Timestamp::from_secs(2_799)),
             Some(SuspensionPeriod::For(Duration::from_secs(1)))
         );
-        assert_eq!(half_an_hour.remaining(2_800), None);
+        assert_eq!(half_an_hour.remaining(Timestamp::from_secs(2_800)), None);
         assert_eq!(
-            half_an_hour.remaining(0),
+            half_an_hour.remaining(Timestamp::EPOCH),
             Some(SuspensionPeriod::For(Duration::from_secs(1_800))),
             "the clock was set back"
         );
-        let from_the_future = Suspension { since: 200_000, ..stop(Some(201_800)) };
-        assert_eq!(from_the_future.remaining(1_000), None, "the clock was two days ahead");
-        assert_eq!(stop(None).remaining(u64::MAX), Some(SuspensionPeriod::UntilChanged));
+        let from_the_future = Suspension {
+            since: Timestamp::from_secs(200_000),
+            ..stop(Some(Timestamp::from_secs(201_800)))
+        };
+        assert_eq!(
+            from_the_future.remaining(Timestamp::from_secs(1_000)),
+            None,
+            "the clock was two days ahead"
+        );
+        assert_eq!(stop(None).remaining(Timestamp::MAX), Some(SuspensionPeriod::UntilChanged));
     }
 
     #[test]
@@ -194,14 +206,23 @@ mod tests {
         let mut suspensions = Suspensions::default();
         let one = SuspensionScope { account: "noip".into(), name: Some(name("a.example.org")) };
         suspensions.put(one.clone(), stop(None));
-        assert!(suspensions.of("noip", &name("a.example.org"), 0).is_some());
-        assert!(suspensions.of("noip", &name("b.example.org"), 0).is_none());
-        assert!(suspensions.of("other", &name("a.example.org"), 0).is_none());
-        suspensions.put(SuspensionScope { account: "noip".into(), name: None }, stop(Some(2_000)));
-        assert!(suspensions.of("noip", &name("b.example.org"), 1_500).is_some());
-        assert!(suspensions.of("noip", &name("b.example.org"), 2_500).is_none());
+        assert!(suspensions.of("noip", &name("a.example.org"), Timestamp::EPOCH).is_some());
+        assert!(suspensions.of("noip", &name("b.example.org"), Timestamp::EPOCH).is_none());
+        assert!(suspensions.of("other", &name("a.example.org"), Timestamp::EPOCH).is_none());
+        suspensions.put(
+            SuspensionScope { account: "noip".into(), name: None },
+            stop(Some(Timestamp::from_secs(2_000))),
+        );
+        assert!(
+            suspensions.of("noip", &name("b.example.org"), Timestamp::from_secs(1_500)).is_some()
+        );
+        assert!(
+            suspensions.of("noip", &name("b.example.org"), Timestamp::from_secs(2_500)).is_none()
+        );
         assert_eq!(
-            suspensions.of("noip", &name("a.example.org"), 2_500).map(|found| found.0),
+            suspensions
+                .of("noip", &name("a.example.org"), Timestamp::from_secs(2_500))
+                .map(|found| found.0),
             Some(&one)
         );
     }

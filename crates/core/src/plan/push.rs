@@ -1,6 +1,7 @@
 //! Plans for write-only providers. Their records cannot be read, so the plan compares the desired
 //! values with the saved state.
 
+use crate::Timestamp;
 use crate::desired::DesiredRrSet;
 use crate::record::{RrSetKey, comparison_form};
 use alloc::collections::BTreeSet;
@@ -21,9 +22,9 @@ impl RefreshState {
     /// Whether a refresh is due. `after` is the configured interval, and `written` the time of the
     /// last write. If that is unknown or in the future (the clock was set back), a refresh is due,
     /// which costs at most one unnecessary write.
-    pub fn of(after: Option<u64>, written: Option<u64>, now: u64) -> Self {
+    pub fn of(after: Option<u64>, written: Option<Timestamp>, now: Timestamp) -> Self {
         let Some(after) = after else { return Self::NotDue };
-        match written.and_then(|written| now.checked_sub(written)) {
+        match written.and_then(|written| now.checked_since(written)) {
             Some(age) if age < after => Self::NotDue,
             Some(_) | None => Self::Due,
         }

@@ -5,6 +5,7 @@
 //! as usual. A failure only counts if other sources answered in the same round, so a machine that
 //! is offline does not open any breaker.
 
+use crate::Timestamp;
 use crate::address::Family;
 #[cfg(feature = "serde")]
 use crate::serialization::{is_default, rows};
@@ -43,8 +44,8 @@ pub enum SourcePriority {
 pub enum BreakerState {
     /// The source is asked normally.
     Closed,
-    /// The source is avoided until this time, in seconds since 1970.
-    Open(u64),
+    /// The source is avoided until this time.
+    Open(Timestamp),
     /// The breaker was open. The next answer decides whether it closes.
     OnTrial,
 }
@@ -60,21 +61,21 @@ impl BreakerState {
     }
 }
 
-/// The history of one source for one family. Times are in seconds since 1970.
+/// The history of one source for one family.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
 pub struct SourceBreaker {
     /// When it was last asked.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
-    pub asked: Option<u64>,
+    pub asked: Option<Timestamp>,
     /// When it last answered.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
-    pub answered: Option<u64>,
+    pub answered: Option<Timestamp>,
     /// The number of successive failures since then.
     pub failures: u32,
     /// Until when it should not be asked if others are available.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
-    pub until: Option<u64>,
+    pub until: Option<Timestamp>,
     /// How often its answer differed from the accepted address.
     pub dissents: u32,
 }
@@ -96,7 +97,7 @@ pub enum SourceRequestOutcome {
 
 impl SourceBreaker {
     /// Notes the result of a request.
-    pub fn note(&mut self, event: SourceRequestOutcome, now: u64) {
+    pub fn note(&mut self, event: SourceRequestOutcome, now: Timestamp) {
         self.asked = Some(now);
         match event {
             SourceRequestOutcome::Answered | SourceRequestOutcome::Dissented => {
@@ -115,27 +116,29 @@ impl SourceBreaker {
         }
     }
 
-    fn fail(&mut self, now: u64, pause: u64) {
+    fn fail(&mut self, now: Timestamp, pause: u64) {
         self.failures = self.failures.saturating_add(1);
         let wait = self.failures.checked_sub(PATIENCE).map_or(0, |doublings| {
             FIRST_WAIT.saturating_mul(1 << doublings.min(32)).min(LONGEST_WAIT)
         });
         let wait = wait.max(pause);
-        self.until = (wait > 0).then(|| now.saturating_add(wait));
+        self.until = (wait > 0).then(|| now.plus(wait));
     }
 
     /// The state of its breaker.
-    pub fn state(&self, now: u64) -> BreakerState {
+    pub fn state(&self, now: Timestamp) -> BreakerState {
         match self.until {
             // A longer remaining time is impossible, so the clock has been set back.
-            Some(until) if until > now && until - now <= LONGEST_WAIT => BreakerState::Open(until),
+            Some(until) if until > now && until.since(now) <= LONGEST_WAIT => {
+                BreakerState::Open(until)
+            }
             Some(_) => BreakerState::OnTrial,
             None => BreakerState::Closed,
         }
     }
 
     /// The priority of the source, without regard to others of its operator.
-    pub fn priority(&self, now: u64) -> SourcePriority {
+    pub fn priority(&self, now: Timestamp) -> SourcePriority {
         match self.state(now) {
             BreakerState::Open(_) => SourcePriority::Last,
             BreakerState::Closed | BreakerState::OnTrial if self.was_asked_lately(now) => {
@@ -146,8 +149,8 @@ impl SourceBreaker {
     }
 
     /// Whether it was asked less than an [`INTERVAL`] ago.
-    fn was_asked_lately(&self, now: u64) -> bool {
-        self.asked.is_some_and(|asked| now.abs_diff(asked) < INTERVAL)
+    fn was_asked_lately(&self, now: Timestamp) -> bool {
+        self.asked.is_some_and(|asked| now.distance(asked) < INTERVAL)
     }
 }
 
@@ -184,7 +187,7 @@ impl SourceBreakers {
         &self,
         sources: &[(&str, &str)],
         family: Family,
-        now: u64,
+        now: Timestamp,
     ) -> Vec<SourcePriority> {
         let breaker = |source: &str| self.of(source, family);
         let asked = sources.iter().filter(|(source, _)| breaker(source).was_asked_lately(now));
@@ -197,7 +200,13 @@ impl SourceBreakers {
     }
 
     /// Notes the result of a request to a source.
-    pub fn note(&mut self, source: &str, family: Family, event: SourceRequestOutcome, now: u64) {
+    pub fn note(
+        &mut self,
+        source: &str,
+        family: Family,
+        event: SourceRequestOutcome,
+        now: Timestamp,
+    ) {
         self.0.entry(SourceKey::new(source, family)).or_default().note(event, now);
     }
 
@@ -216,7 +225,7 @@ impl SourceBreakers {
 mod tests {
     use super::*;
 
-    fn after(events: &[(SourceRequestOutcome, u64)]) -> SourceBreaker {
+    fn after(events: &[(SourceRequestOutcome, Timestamp)]) -> SourceBreaker {
         let mut breaker = SourceBreaker::default();
         for (event, at) in events {
             breaker.note(*event, *at);
@@ -226,25 +235,30 @@ mod tests {
 
     #[test]
     fn the_third_failure_opens_the_breaker_and_an_answer_closes_it() {
-        let two =
-            after(&[(SourceRequestOutcome::Failed, 0), (SourceRequestOutcome::Failed, 1_000)]);
-        assert_eq!(two.state(1_000), BreakerState::Closed);
+        let two = after(&[
+            (SourceRequestOutcome::Failed, Timestamp::EPOCH),
+            (SourceRequestOutcome::Failed, Timestamp::from_secs(1_000)),
+        ]);
+        assert_eq!(two.state(Timestamp::from_secs(1_000)), BreakerState::Closed);
         let three = after(&[
-            (SourceRequestOutcome::Failed, 0),
-            (SourceRequestOutcome::Failed, 1_000),
-            (SourceRequestOutcome::Failed, 2_000),
+            (SourceRequestOutcome::Failed, Timestamp::EPOCH),
+            (SourceRequestOutcome::Failed, Timestamp::from_secs(1_000)),
+            (SourceRequestOutcome::Failed, Timestamp::from_secs(2_000)),
         ]);
         assert_eq!(
-            (three.state(2_000), three.priority(2_000)),
-            (BreakerState::Open(2_300), SourcePriority::Last)
+            (three.state(Timestamp::from_secs(2_000)), three.priority(Timestamp::from_secs(2_000))),
+            (BreakerState::Open(Timestamp::from_secs(2_300)), SourcePriority::Last)
         );
         assert_eq!(
-            (three.state(2_300), three.priority(2_300)),
+            (three.state(Timestamp::from_secs(2_300)), three.priority(Timestamp::from_secs(2_300))),
             (BreakerState::OnTrial, SourcePriority::Drawn)
         );
         let mut answered = three;
-        answered.note(SourceRequestOutcome::Answered, 2_400);
-        assert_eq!((answered.state(2_400), answered.failures), (BreakerState::Closed, 0));
+        answered.note(SourceRequestOutcome::Answered, Timestamp::from_secs(2_400));
+        assert_eq!(
+            (answered.state(Timestamp::from_secs(2_400)), answered.failures),
+            (BreakerState::Closed, 0)
+        );
     }
 
     #[test]
@@ -252,8 +266,8 @@ mod tests {
         let mut breaker = SourceBreaker::default();
         let mut last = 0;
         for failure in 1..200 {
-            breaker.note(SourceRequestOutcome::Failed, 0);
-            let wait = breaker.until.unwrap_or(0);
+            breaker.note(SourceRequestOutcome::Failed, Timestamp::EPOCH);
+            let wait = breaker.until.map_or(0, Timestamp::as_secs);
             assert!(wait >= last && wait <= LONGEST_WAIT, "{failure}: {wait}");
             last = wait;
         }
@@ -263,37 +277,57 @@ mod tests {
     #[test]
     fn respects_retry_after_up_to_a_day() {
         assert_eq!(
-            after(&[(SourceRequestOutcome::AskedForRest(600), 100)]).state(100),
-            BreakerState::Open(700)
+            after(&[(SourceRequestOutcome::AskedForRest(600), Timestamp::from_secs(100))])
+                .state(Timestamp::from_secs(100)),
+            BreakerState::Open(Timestamp::from_secs(700))
         );
         assert_eq!(
-            after(&[(SourceRequestOutcome::AskedForRest(u64::MAX), 0)]).state(0),
-            BreakerState::Open(LONGEST_WAIT)
+            after(&[(SourceRequestOutcome::AskedForRest(u64::MAX), Timestamp::EPOCH)])
+                .state(Timestamp::EPOCH),
+            BreakerState::Open(Timestamp::from_secs(LONGEST_WAIT))
         );
         assert_eq!(
-            after(&[(SourceRequestOutcome::AskedForRest(0), 0)]).state(0),
+            after(&[(SourceRequestOutcome::AskedForRest(0), Timestamp::EPOCH)])
+                .state(Timestamp::EPOCH),
             BreakerState::Closed
         );
     }
 
     #[test]
     fn a_source_has_lower_priority_for_an_interval_after_a_request() {
-        let breaker = after(&[(SourceRequestOutcome::Answered, 1_000)]);
-        assert_eq!(breaker.priority(1_000 + INTERVAL - 1), SourcePriority::Rested);
-        assert_eq!(breaker.priority(1_000 + INTERVAL), SourcePriority::Drawn);
-        assert_eq!(breaker.priority(0), SourcePriority::Drawn, "the clock was set back");
+        let breaker = after(&[(SourceRequestOutcome::Answered, Timestamp::from_secs(1_000))]);
+        assert_eq!(
+            breaker.priority(Timestamp::from_secs(1_000 + INTERVAL - 1)),
+            SourcePriority::Rested
+        );
+        assert_eq!(breaker.priority(Timestamp::from_secs(1_000 + INTERVAL)), SourcePriority::Drawn);
+        assert_eq!(
+            breaker.priority(Timestamp::EPOCH),
+            SourcePriority::Drawn,
+            "the clock was set back"
+        );
     }
 
     #[test]
     fn all_sources_of_a_recently_asked_operator_have_lower_priority() {
         let sources = [("a1", "a"), ("a2", "a"), ("b1", "b"), ("b2", "b"), ("c1", "c")];
         let mut breakers = SourceBreakers::default();
-        breakers.note("a1", Family::V4, SourceRequestOutcome::Answered, 1_000);
-        breakers.note("b2", Family::V4, SourceRequestOutcome::AskedForRest(600), 1_000);
-        breakers.note("c1", Family::V4, SourceRequestOutcome::Unheard, 1_000);
+        breakers.note(
+            "a1",
+            Family::V4,
+            SourceRequestOutcome::Answered,
+            Timestamp::from_secs(1_000),
+        );
+        breakers.note(
+            "b2",
+            Family::V4,
+            SourceRequestOutcome::AskedForRest(600),
+            Timestamp::from_secs(1_000),
+        );
+        breakers.note("c1", Family::V4, SourceRequestOutcome::Unheard, Timestamp::from_secs(1_000));
         let priorities = |family, now| breakers.priorities(&sources, family, now);
         assert_eq!(
-            priorities(Family::V4, 1_001),
+            priorities(Family::V4, Timestamp::from_secs(1_001)),
             [
                 SourcePriority::Rested,
                 SourcePriority::Rested,
@@ -304,7 +338,7 @@ mod tests {
         );
         let later = 1_000 + INTERVAL;
         assert_eq!(
-            priorities(Family::V4, later),
+            priorities(Family::V4, Timestamp::from_secs(later)),
             [
                 SourcePriority::Drawn,
                 SourcePriority::Drawn,
@@ -313,22 +347,26 @@ mod tests {
                 SourcePriority::Drawn
             ]
         );
-        assert_eq!(priorities(Family::V6, 1_001), [SourcePriority::Drawn; 5]);
+        assert_eq!(priorities(Family::V6, Timestamp::from_secs(1_001)), [SourcePriority::Drawn; 5]);
     }
 
     #[test]
     fn a_clock_set_back_does_not_keep_a_breaker_open() {
-        let breaker = after(&[(SourceRequestOutcome::AskedForRest(600), 10_000_000)]);
-        assert_eq!(breaker.state(100), BreakerState::OnTrial);
+        let breaker =
+            after(&[(SourceRequestOutcome::AskedForRest(600), Timestamp::from_secs(10_000_000))]);
+        assert_eq!(breaker.state(Timestamp::from_secs(100)), BreakerState::OnTrial);
     }
 
     #[test]
     fn a_differing_answer_is_counted_but_is_no_failure() {
         let breaker = after(&[
-            (SourceRequestOutcome::Dissented, 1),
-            (SourceRequestOutcome::Answered, 2),
-            (SourceRequestOutcome::Dissented, 3),
+            (SourceRequestOutcome::Dissented, Timestamp::from_secs(1)),
+            (SourceRequestOutcome::Answered, Timestamp::from_secs(2)),
+            (SourceRequestOutcome::Dissented, Timestamp::from_secs(3)),
         ]);
-        assert_eq!((breaker.dissents, breaker.failures, breaker.answered), (2, 0, Some(3)));
+        assert_eq!(
+            (breaker.dissents, breaker.failures, breaker.answered),
+            (2, 0, Some(Timestamp::from_secs(3)))
+        );
     }
 }

@@ -270,6 +270,7 @@ fn shuffle(items: &mut [usize], seed: u64) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::Timestamp;
     use crate::address::Family;
     use crate::quorum::VotingRule;
     use crate::quorum::breaker::{INTERVAL, SourceBreakers, SourceRequestOutcome};
@@ -360,7 +361,11 @@ mod tests {
             let candidates = (0..SOURCES.len()).map(|source| voter(source / 2)).collect();
             let pool = Pool::new(candidates, &[], &rules).expect("a pool");
             let order = pool
-                .with_priorities(breakers.priorities(&SOURCES, Family::V4, now))
+                .with_priorities(breakers.priorities(
+                    &SOURCES,
+                    Family::V4,
+                    Timestamp::from_secs(now),
+                ))
                 .order(&rules, round);
             for (source, operator) in order[..3].iter().map(|index| SOURCES[*index]) {
                 let before = asked.insert(operator, now);
@@ -368,7 +373,12 @@ mod tests {
                     before.is_none_or(|before| now - before >= INTERVAL),
                     "{operator} in round {round}"
                 );
-                breakers.note(source, Family::V4, SourceRequestOutcome::Answered, now);
+                breakers.note(
+                    source,
+                    Family::V4,
+                    SourceRequestOutcome::Answered,
+                    Timestamp::from_secs(now),
+                );
             }
         }
         assert_eq!(asked.len(), 6);

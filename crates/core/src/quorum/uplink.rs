@@ -6,6 +6,7 @@
 //! them either. [`choose`] makes this decision, and [`UplinkHistory`] stores what later rounds
 //! need. The caller binds sockets to the uplinks.
 
+use crate::Timestamp;
 use crate::address::Family;
 #[cfg(feature = "serde")]
 use crate::serialization::{is_default, rows};
@@ -73,9 +74,8 @@ pub enum UplinkState {
 pub struct UplinkCandidate {
     /// Its state in this round.
     pub standing: UplinkState,
-    /// Since when every round has accepted an address, in seconds since 1970; `None` if the last
-    /// round did not.
-    pub since: Option<u64>,
+    /// Since when every round has accepted an address; `None` if the last round did not.
+    pub since: Option<Timestamp>,
     /// How long it must have worked before records return to it, in seconds.
     pub hold_down: u64,
 }
@@ -96,7 +96,11 @@ pub enum UplinkChoice {
 ///
 /// An unclear state is no reason to leave an uplink or to return to one. The selection is made as
 /// soon as no further result can change it.
-pub fn choose(candidates: &[UplinkCandidate], current: Option<usize>, now: u64) -> UplinkChoice {
+pub fn choose(
+    candidates: &[UplinkCandidate],
+    current: Option<usize>,
+    now: Timestamp,
+) -> UplinkChoice {
     let choose_if = |own: UplinkState, others: UplinkState| {
         let state = |index: usize| match (candidates[index].standing, Some(index) == current) {
             (UplinkState::Pending, true) => own,
@@ -106,8 +110,7 @@ pub fn choose(candidates: &[UplinkCandidate], current: Option<usize>, now: u64) 
         let is_usable = |index: &usize| state(*index) != UplinkState::Silent;
         let is_stable = |index: &usize| {
             let UplinkCandidate { since, hold_down, .. } = candidates[*index];
-            let has_settled =
-                since.map_or(hold_down == 0, |since| now.saturating_sub(since) >= hold_down);
+            let has_settled = since.map_or(hold_down == 0, |since| now.since(since) >= hold_down);
             has_settled && state(*index) == UplinkState::Agreed
         };
         match current.filter(|index| *index < candidates.len() && is_usable(index)) {
@@ -134,13 +137,12 @@ pub fn choose(candidates: &[UplinkCandidate], current: Option<usize>, now: u64) 
 pub struct UplinkObservation {
     /// The last address that a round has accepted.
     pub address: IpAddr,
-    /// When a round last accepted an address, in seconds since 1970.
+    /// When a round last accepted an address.
     #[cfg_attr(feature = "serde", serde(default))]
-    pub last: u64,
-    /// Since when every round has accepted an address, in seconds since 1970; `None` if the last
-    /// round did not.
+    pub last: Timestamp,
+    /// Since when every round has accepted an address; `None` if the last round did not.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
-    pub since: Option<u64>,
+    pub since: Option<Timestamp>,
 }
 
 /// The history of all uplinks.
@@ -204,7 +206,7 @@ mod seen {
         let entry = |Row { uplink, seen: observation }: Row| {
             // Old files do not contain `last`. `since` is the latest time for which they prove an
             // accepted address.
-            let last = observation.last.max(observation.since.unwrap_or(0));
+            let last = observation.last.max(observation.since.unwrap_or_default());
             ((uplink, Family::of(observation.address)), UplinkObservation { last, ..observation })
         };
         Ok(Vec::deserialize(deserializer)?.into_iter().map(entry).collect())
@@ -214,14 +216,14 @@ mod seen {
 impl UplinkHistory {
     /// Notes that a round accepted only the network over an uplink, not the address. The uplink
     /// works, and the previous address is kept.
-    pub fn note_network_only(&mut self, uplink: &str, family: Family, now: u64) {
+    pub fn note_network_only(&mut self, uplink: &str, family: Family, now: Timestamp) {
         if let Some(observation) = self.observation(uplink, family) {
             self.note(uplink, family, Some(observation.address), now);
         }
     }
 
     /// Notes the accepted address of an uplink, or that there was none.
-    pub fn note(&mut self, uplink: &str, family: Family, found: Option<IpAddr>, now: u64) {
+    pub fn note(&mut self, uplink: &str, family: Family, found: Option<IpAddr>, now: Timestamp) {
         let key = (uplink.to_owned(), family);
         if let Some(address) = found {
             let since = self.seen.get(&key).and_then(|earlier| earlier.since);
@@ -275,9 +277,9 @@ mod tests {
     use UplinkState::{Agreed, Pending, Silent, Unclear};
     use alloc::vec;
 
-    const NOW: u64 = 10_000;
+    const NOW: Timestamp = Timestamp::from_secs(10_000);
 
-    fn one(state: UplinkState, since: Option<u64>) -> UplinkCandidate {
+    fn one(state: UplinkState, since: Option<Timestamp>) -> UplinkCandidate {
         UplinkCandidate { standing: state, since, hold_down: 300 }
     }
 
@@ -291,11 +293,13 @@ mod tests {
 
     #[test]
     fn returns_to_a_preferred_uplink_after_its_hold_down_time() {
-        let back = |since| choose(&[one(Agreed, since), one(Agreed, Some(0))], Some(1), NOW);
+        let back = |since| {
+            choose(&[one(Agreed, since), one(Agreed, Some(Timestamp::EPOCH))], Some(1), NOW)
+        };
         assert_eq!(back(None), UplinkChoice::Follow(1));
-        assert_eq!(back(Some(NOW - 299)), UplinkChoice::Follow(1));
-        assert_eq!(back(Some(NOW - 300)), UplinkChoice::Follow(0));
-        assert_eq!(back(Some(NOW + 5_000)), UplinkChoice::Follow(1), "the clock was set back");
+        assert_eq!(back(Some(NOW.minus(299))), UplinkChoice::Follow(1));
+        assert_eq!(back(Some(NOW.minus(300))), UplinkChoice::Follow(0));
+        assert_eq!(back(Some(NOW.plus(5_000))), UplinkChoice::Follow(1), "the clock was set back");
     }
 
     #[test]
@@ -318,19 +322,22 @@ mod tests {
             UplinkChoice::Follow(1)
         );
         assert_eq!(
-            choose(&[one(Pending, Some(0)), one(Agreed, None)], Some(1), NOW),
+            choose(&[one(Pending, Some(Timestamp::EPOCH)), one(Agreed, None)], Some(1), NOW),
             UplinkChoice::Wait
         );
     }
 
     #[test]
     fn an_unclear_uplink_is_neither_left_nor_returned_to() {
-        let unclear = one(Unclear, Some(0));
+        let unclear = one(Unclear, Some(Timestamp::EPOCH));
         assert_eq!(choose(&[unclear, one(Agreed, None)], Some(0), NOW), UplinkChoice::Follow(0));
         assert_eq!(choose(&[unclear, one(Agreed, None)], Some(1), NOW), UplinkChoice::Follow(1));
         assert_eq!(choose(&[unclear, one(Agreed, None)], None, NOW), UplinkChoice::Follow(0));
         assert_eq!(choose(&[one(Agreed, None), unclear], Some(1), NOW), UplinkChoice::Follow(1));
-        assert_eq!(choose(&[one(Agreed, Some(0)), unclear], Some(1), NOW), UplinkChoice::Follow(0));
+        assert_eq!(
+            choose(&[one(Agreed, Some(Timestamp::EPOCH)), unclear], Some(1), NOW),
+            UplinkChoice::Follow(0)
+        );
     }
 
     /// Checks all lists of three uplinks, with all states and each current uplink.
@@ -338,7 +345,7 @@ mod tests {
     fn an_early_selection_equals_the_final_one() {
         let kinds: Vec<UplinkCandidate> = [Agreed, Silent, Unclear, Pending]
             .into_iter()
-            .flat_map(|state| [None, Some(0)].map(|since| one(state, since)))
+            .flat_map(|state| [None, Some(Timestamp::EPOCH)].map(|since| one(state, since)))
             .collect();
         for number in 0..kinds.len().pow(3) {
             let list: Vec<UplinkCandidate> =
@@ -365,7 +372,7 @@ mod tests {
     fn never_selects_an_uplink_without_an_accepted_address() {
         for states in [vec![Silent, Pending], vec![Silent, Agreed], vec![Pending, Pending]] {
             let list: Vec<UplinkCandidate> =
-                states.iter().map(|state| one(*state, Some(0))).collect();
+                states.iter().map(|state| one(*state, Some(Timestamp::EPOCH))).collect();
             for current in [None, Some(0), Some(1)] {
                 if let UplinkChoice::Follow(index) = choose(&list, current, NOW) {
                     assert_eq!(list[index].standing, Agreed);
@@ -378,13 +385,13 @@ mod tests {
     fn keeps_the_address_if_only_the_network_was_accepted() {
         let mut uplinks = UplinkHistory::default();
         let address = "192.0.2.1".parse().expect("an address");
-        uplinks.note("fibre", Family::V4, Some(address), 100);
+        uplinks.note("fibre", Family::V4, Some(address), Timestamp::from_secs(100));
         let before = uplinks.observation("fibre", Family::V4).expect("the uplink has a history");
-        uplinks.note_network_only("fibre", Family::V4, before.last + 7);
+        uplinks.note_network_only("fibre", Family::V4, before.last.plus(7));
         let observation =
             uplinks.observation("fibre", Family::V4).expect("the uplink has a history");
-        assert_eq!((observation.address, observation.last), (address, before.last + 7));
-        uplinks.note_network_only("copper", Family::V4, 1);
+        assert_eq!((observation.address, observation.last), (address, before.last.plus(7)));
+        uplinks.note_network_only("copper", Family::V4, Timestamp::from_secs(1));
         assert_eq!(
             uplinks.observation("copper", Family::V4),
             None,
@@ -399,18 +406,18 @@ mod tests {
         let since = |uplinks: &UplinkHistory| {
             uplinks.observation("fibre", Family::V4).and_then(|observation| observation.since)
         };
-        uplinks.note("fibre", Family::V4, None, 50);
+        uplinks.note("fibre", Family::V4, None, Timestamp::from_secs(50));
         assert_eq!(uplinks.observation("fibre", Family::V4), None);
-        uplinks.note("fibre", Family::V4, Some(address), 100);
-        uplinks.note("fibre", Family::V4, Some(address), 200);
-        assert_eq!(since(&uplinks), Some(100));
-        uplinks.note("fibre", Family::V4, None, 300);
+        uplinks.note("fibre", Family::V4, Some(address), Timestamp::from_secs(100));
+        uplinks.note("fibre", Family::V4, Some(address), Timestamp::from_secs(200));
+        assert_eq!(since(&uplinks), Some(Timestamp::from_secs(100)));
+        uplinks.note("fibre", Family::V4, None, Timestamp::from_secs(300));
         assert_eq!(since(&uplinks), None);
         assert_eq!(
             uplinks.observation("fibre", Family::V4).map(|seen| seen.address),
             Some(address)
         );
-        uplinks.note("fibre", Family::V4, Some(address), 400);
-        assert_eq!(since(&uplinks), Some(400));
+        uplinks.note("fibre", Family::V4, Some(address), Timestamp::from_secs(400));
+        assert_eq!(since(&uplinks), Some(Timestamp::from_secs(400)));
     }
 }

@@ -6,6 +6,7 @@
 //! not compile until it is handled, or ignored with a reason. A new fact about single records
 //! belongs in one of the groups in `groups.rs`.
 
+use crate::Timestamp;
 use crate::name::DomainName;
 use crate::record::AccountRrSetKey;
 use crate::saved_state::groups::copy_entry;
@@ -171,16 +172,20 @@ impl SavedState {
     /// apps may change often. A recent change is kept, because the safety checks limit their
     /// number. A proxied record is kept for 90 days, so that an app that returns after a holiday
     /// does not reveal the address.
-    pub fn forget_deleted_records(&mut self, now: u64, is_used: impl Fn(&DomainName) -> bool) {
+    pub fn forget_deleted_records(
+        &mut self,
+        now: Timestamp,
+        is_used: impl Fn(&DomainName) -> bool,
+    ) {
         let Self { rrsets, outcomes, shared, local, left_alone, .. } = self;
 
         rrsets.retain(|key, entry| {
             let has_values =
                 !entry.published.is_empty() || !entry.intended.is_empty() || entry.sent.is_some();
-            let is_recent = |change: &PastChange| change.at.abs_diff(now) < KEPT_FOR;
+            let is_recent = |change: &PastChange| change.at.distance(now) < KEPT_FOR;
             let was_recently_proxied =
                 shared.details.get(key).is_some_and(|details| details.proxied)
-                    && entry.written.is_some_and(|at| at.abs_diff(now) < PROXY_KEPT_FOR);
+                    && entry.written.is_some_and(|at| at.distance(now) < PROXY_KEPT_FOR);
 
             has_values
                 || entry.changes.iter().any(is_recent)

@@ -1,6 +1,7 @@
 //! What is stored about a record in addition to its values: its options, and what the status shows
 //! about it.
 
+use crate::Timestamp;
 use crate::record::{AccountRrSetKey, RecordAttributes};
 use crate::saved_state::SavedState;
 use crate::saved_state::notice::wording::Wording;
@@ -49,9 +50,9 @@ pub struct RecordDetails {
     /// The current warnings.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub warnings: Vec<RecordWarning>,
-    /// When the user was last notified that a change must wait, in seconds since 1970-01-01 UTC.
+    /// When the user was last notified that a change must wait.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
-    pub delay_notified: Option<u64>,
+    pub delay_notified: Option<Timestamp>,
 }
 
 impl RecordDetails {
@@ -71,9 +72,8 @@ impl RecordDetails {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
 pub struct DnsLook {
-    /// When they were asked, in seconds since 1970-01-01 UTC. Further looks within the hour do not
-    /// change this.
-    pub at: u64,
+    /// When they were asked. Further looks within the hour do not change this.
+    pub at: Timestamp,
     /// The last answer that has shown the record's values.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub values: Option<Vec<String>>,

@@ -1,6 +1,7 @@
 //! What the public name servers show about a record. [`dns_rule`](crate::decision::dns_rule) decides what
 //! follows from it.
 
+use crate::Timestamp;
 use crate::record::RrSet;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -67,8 +68,8 @@ pub enum DnsFinding {
 pub struct DnsDifference {
     /// The values in DNS. Empty if the record is missing.
     pub values: Vec<String>,
-    /// When this was first seen, in seconds since 1970-01-01 UTC.
-    pub since: u64,
+    /// When this was first seen.
+    pub since: Timestamp,
     /// Whether Dynflare sends the update again, because the provider does not return records.
     pub is_sent_again: bool,
 }

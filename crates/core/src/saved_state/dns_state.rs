@@ -1,6 +1,7 @@
 //! What is known about a record in DNS from one check to the next, and what the user has been
 //! notified of.
 
+use crate::Timestamp;
 use crate::saved_state::dns_finding::{DnsDifference, DnsFinding, DnsObstacle};
 #[cfg(feature = "serde")]
 use crate::serialization::is_default;
@@ -37,12 +38,12 @@ pub enum DnsNews {
     Problem,
     /// An error has ended with an agreement.
     Recovered {
-        /// When it was first seen, in seconds since 1970-01-01 UTC.
-        since: u64,
+        /// When it was first seen.
+        since: Timestamp,
     },
 }
 
-/// The state of one record. Times are in seconds since 1970-01-01 UTC.
+/// The state of one record.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
 pub struct DnsState {
@@ -62,19 +63,19 @@ pub struct DnsState {
     pub(crate) is_proven: bool,
     /// When the current difference was first seen.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
-    pub(crate) differs_since: Option<u64>,
+    pub(crate) differs_since: Option<Timestamp>,
     /// When an overdue difference was last seen, or has ended.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
-    pub(crate) last_difference: Option<u64>,
+    pub(crate) last_difference: Option<Timestamp>,
     /// The time of a look that need not be repeated for an hour.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
-    pub(crate) last_look: Option<u64>,
+    pub(crate) last_look: Option<Timestamp>,
     /// When the user has last forced a repeat.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
-    pub(crate) last_forced: Option<u64>,
+    pub(crate) last_forced: Option<Timestamp>,
     /// The start of the error that was notified, until it ends.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
-    pub(crate) notified_error: Option<u64>,
+    pub(crate) notified_error: Option<Timestamp>,
     /// Whether a warning was notified since the last good day, and since the start of an error.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub(crate) is_warning_notified: bool,
@@ -126,19 +127,19 @@ impl DnsState {
     }
 
     /// Whether a run that spares needless looks makes one now. Only a look can end an alarm.
-    pub fn is_look_due(&self, now: u64) -> bool {
+    pub fn is_look_due(&self, now: Timestamp) -> bool {
         self.finding.is_none()
             || self.is_overdue()
-            || self.last_look.is_none_or(|at| at.abs_diff(now) >= HOUR)
+            || self.last_look.is_none_or(|at| at.distance(now) >= HOUR)
     }
 
     /// How many seconds the user must wait before the next forced repeat.
-    pub fn forced_repeat_wait(&self, now: u64) -> u64 {
-        self.last_forced.map_or(0, |at| HOUR.saturating_sub(at.abs_diff(now)))
+    pub fn forced_repeat_wait(&self, now: Timestamp) -> u64 {
+        self.last_forced.map_or(0, |at| HOUR.saturating_sub(at.distance(now)))
     }
 
     /// Notes that the user has forced a repeat.
-    pub fn note_forced_repeat(&mut self, now: u64) {
+    pub fn note_forced_repeat(&mut self, now: Timestamp) {
         self.last_forced = Some(now);
     }
 

@@ -1,8 +1,8 @@
 //! What is stored so that hostnames which are not configured can follow this machine's address. The
 //! rules that change it are in the crate `dynflare-unlisted`.
 //!
-//! All times are in seconds since 1970-01-01 UTC.
 
+use crate::Timestamp;
 use crate::address::Family;
 use crate::name::DomainName;
 use crate::record::zone::ZoneQuery;
@@ -20,7 +20,7 @@ use core::net::IpAddr;
 pub struct FollowState {
     /// One hostname of each job that has the setting, with a day on which that job has run.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
-    pub jobs: BTreeMap<DomainName, u64>,
+    pub jobs: BTreeMap<DomainName, Timestamp>,
     /// The families that have had their first address since the setting was turned on.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub families: BTreeSet<Family>,
@@ -37,7 +37,7 @@ pub struct FollowState {
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
 pub struct AddressStay {
     /// When it began.
-    pub since: u64,
+    pub since: Timestamp,
     /// Whether the machine already had the address when the setting was turned on. All hostnames
     /// with this address then count as its own.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]

@@ -1,6 +1,7 @@
 //! The zones of records, as the providers identify them. With them, a run can start with reading
 //! the records.
 
+use crate::Timestamp;
 use crate::name::DomainName;
 use crate::record::zone::ZoneQuery;
 use crate::serialization::map_changes::apply_changes;
@@ -29,14 +30,14 @@ pub struct KnownZone {
     pub zone: DomainName,
     /// The provider's identifier.
     pub id: String,
-    /// When it was found, in seconds since 1970-01-01 UTC.
-    pub found: u64,
+    /// When it was found.
+    pub found: Timestamp,
 }
 
 impl KnownZones {
     /// The zone of a name, if it was found recently.
-    pub fn find(&self, query: &ZoneQuery, now: u64) -> Option<&KnownZone> {
-        self.0.get(query).filter(|zone| zone.found.abs_diff(now) < MAX_AGE)
+    pub fn find(&self, query: &ZoneQuery, now: Timestamp) -> Option<&KnownZone> {
+        self.0.get(query).filter(|zone| zone.found.distance(now) < MAX_AGE)
     }
 
     /// Notes the zone of a name.
@@ -45,8 +46,8 @@ impl KnownZones {
     }
 
     /// Removes the zones that are too old to be used.
-    pub fn prune(&mut self, now: u64) {
-        self.0.retain(|_, zone| zone.found.abs_diff(now) < MAX_AGE);
+    pub fn prune(&mut self, now: Timestamp) {
+        self.0.retain(|_, zone| zone.found.distance(now) < MAX_AGE);
     }
 
     /// Applies the changes between `before` and `after`.
@@ -66,13 +67,13 @@ impl ZoneQuery {
 mod tests {
     use super::*;
 
-    const NOW: u64 = 1_800_000_000;
+    const NOW: Timestamp = Timestamp::from_secs(1_800_000_000);
 
     fn query(name: &str) -> ZoneQuery {
         ZoneQuery::new("home", &DomainName::parse(name).expect("a name"))
     }
 
-    fn zone(id: &str, found: u64) -> KnownZone {
+    fn zone(id: &str, found: Timestamp) -> KnownZone {
         KnownZone { zone: query("example.org").name, id: id.to_owned(), found }
     }
 
@@ -80,10 +81,13 @@ mod tests {
     fn a_zone_is_used_for_a_day() {
         let mut zones = KnownZones::default();
         zones.note(query("www.example.org"), zone("1", NOW));
-        assert_eq!(zones.find(&query("www.example.org"), NOW + MAX_AGE - 1), Some(&zone("1", NOW)));
-        assert_eq!(zones.find(&query("www.example.org"), NOW + MAX_AGE), None);
+        assert_eq!(
+            zones.find(&query("www.example.org"), NOW.plus(MAX_AGE - 1)),
+            Some(&zone("1", NOW))
+        );
+        assert_eq!(zones.find(&query("www.example.org"), NOW.plus(MAX_AGE)), None);
         assert_eq!(zones.find(&query("mail.example.org"), NOW), None);
-        zones.prune(NOW + MAX_AGE);
+        zones.prune(NOW.plus(MAX_AGE));
         assert_eq!(zones, KnownZones::default());
     }
 
@@ -95,7 +99,7 @@ mod tests {
         let (mut merged, mut after) = (before.clone(), before.clone());
         merged.note(query("c.example.org"), zone("1", NOW));
         after.0.remove(&query("a.example.org"));
-        after.note(query("b.example.org"), zone("2", NOW + 1));
+        after.note(query("b.example.org"), zone("2", NOW.plus(1)));
         merged.merge(&before, &after);
         let ids = ["a", "b", "c"].map(|name| {
             merged

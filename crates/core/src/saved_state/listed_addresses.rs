@@ -4,6 +4,7 @@
 //! this memory, it would look like an address that the provider has never listed, such as that of a
 //! forwarding.
 
+use crate::Timestamp;
 use crate::record::AccountRrSetKey;
 use crate::saved_state::SavedState;
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -19,7 +20,7 @@ pub(super) struct ListedAddresses {
     /// Those in the last listing.
     listed: BTreeSet<IpAddr>,
     /// The others, each with the time of the first listing that has lacked it.
-    deleted: BTreeMap<IpAddr, u64>,
+    deleted: BTreeMap<IpAddr, Timestamp>,
 }
 
 impl SavedState {
@@ -28,7 +29,7 @@ impl SavedState {
         &mut self,
         key: &AccountRrSetKey,
         listed: BTreeSet<IpAddr>,
-        now: u64,
+        now: Timestamp,
     ) {
         let earlier = self.local.listed_addresses.remove(key).unwrap_or_default();
 
@@ -42,7 +43,11 @@ impl SavedState {
     }
 
     /// Those that the record has, or has had so recently that DNS may still return them.
-    pub fn recently_listed_addresses(&self, key: &AccountRrSetKey, now: u64) -> BTreeSet<IpAddr> {
+    pub fn recently_listed_addresses(
+        &self,
+        key: &AccountRrSetKey,
+        now: Timestamp,
+    ) -> BTreeSet<IpAddr> {
         let Some(saved) = self.local.listed_addresses.get(key) else { return BTreeSet::new() };
 
         let recent = saved.deleted.iter().filter(|(_, at)| is_recent(**at, now));
@@ -50,6 +55,6 @@ impl SavedState {
     }
 }
 
-fn is_recent(at: u64, now: u64) -> bool {
-    at.abs_diff(now) < NAME_SERVER_LAG
+fn is_recent(at: Timestamp, now: Timestamp) -> bool {
+    at.distance(now) < NAME_SERVER_LAG
 }

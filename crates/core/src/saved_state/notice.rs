@@ -1,6 +1,7 @@
 //! Hints about the configuration that have already been shown. Without this, cron would send an
 //! email with the same hint after every run.
 
+use crate::Timestamp;
 use crate::saved_state::notice::wording::Wording;
 #[cfg(feature = "serde")]
 use crate::serialization::rows;
@@ -24,8 +25,7 @@ const RECENT: u64 = 2 * DAY + 60 * 60;
 /// The start of the text that stands for all notes about apps.
 const APP_NOTES: &str = "notes about apps ";
 
-/// The hints that were shown. Each has the time when it last applied, in seconds since 1970-01-01
-/// UTC, with a precision of a day.
+/// The hints that were shown. Each has the time when it last applied, with a precision of a day.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct ShownNotices(
@@ -43,46 +43,50 @@ struct Notice {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 struct Shown {
-    last: u64,
+    last: Timestamp,
     #[cfg_attr(feature = "serde", serde(flatten))]
     wording: Wording,
 }
 
 impl ShownNotices {
     /// Notes that a hint applies, and returns whether it must be shown.
-    pub fn note_shown(&mut self, text: &str, now: u64) -> bool {
-        self.0.retain(|_, shown| now.abs_diff(shown.last) < FORGOTTEN_AFTER);
+    pub fn note_shown(&mut self, text: &str, now: Timestamp) -> bool {
+        self.0.retain(|_, shown| now.distance(shown.last) < FORGOTTEN_AFTER);
         let known = self.last_applied_at(text);
-        if known.is_none_or(|last| now.abs_diff(last) >= DAY) {
+        if known.is_none_or(|last| now.distance(last) >= DAY) {
             self.put(text.to_owned(), now);
         }
         known.is_none()
     }
 
     /// When a hint last applied.
-    pub fn last_applied_at(&self, text: &str) -> Option<u64> {
+    pub fn last_applied_at(&self, text: &str) -> Option<Timestamp> {
         self.0.get(&Notice { text: text.to_owned() }).map(|shown| shown.last)
     }
 
     /// All hints in order, for saving.
-    pub fn all(&self) -> impl Iterator<Item = (&str, u64)> {
+    pub fn all(&self) -> impl Iterator<Item = (&str, Timestamp)> {
         self.0.iter().map(|(notice, shown)| (notice.text.as_str(), shown.last))
     }
 
     /// Restores a saved hint.
-    pub fn put(&mut self, text: String, last: u64) {
+    pub fn put(&mut self, text: String, last: Timestamp) {
         self.0.insert(Notice { text }, Shown { last, wording: Wording::default() });
     }
 }
 
 impl ShownNotices {
     /// Notes all hints about a configuration, and returns those that must be shown.
-    pub fn note_config_hints<'t>(&mut self, texts: &'t [String], now: u64) -> BTreeSet<&'t str> {
+    pub fn note_config_hints<'t>(
+        &mut self,
+        texts: &'t [String],
+        now: Timestamp,
+    ) -> BTreeSet<&'t str> {
         self.note_all(texts, now, |text| !text.starts_with(APP_NOTES))
     }
 
     /// Notes the hash of all notes about apps, and returns whether they must be shown.
-    pub fn note_app_hints(&mut self, hash: u64, now: u64) -> bool {
+    pub fn note_app_hints(&mut self, hash: u64, now: Timestamp) -> bool {
         let texts = [format!("{APP_NOTES}{hash:x}")];
         !self.note_all(&texts, now, |text| text.starts_with(APP_NOTES)).is_empty()
     }
@@ -102,7 +106,7 @@ impl ShownNotices {
     fn note_all<'t>(
         &mut self,
         texts: &'t [String],
-        now: u64,
+        now: Timestamp,
         is_same_kind: fn(&str) -> bool,
     ) -> BTreeSet<&'t str> {
         let mut unknown = BTreeSet::new();
@@ -121,7 +125,7 @@ impl ShownNotices {
             let is_replaced = unmatched > 0
                 && !shown.wording.is_current()
                 && is_same_kind(&notice.text)
-                && now.abs_diff(shown.last) < RECENT;
+                && now.distance(shown.last) < RECENT;
             unmatched -= usize::from(is_replaced);
             !is_replaced
         });
@@ -134,7 +138,7 @@ impl ShownNotices {
 mod tests {
     use super::*;
 
-    const NOW: u64 = 1_800_000_000;
+    const NOW: Timestamp = Timestamp::from_secs(1_800_000_000);
 
     fn of_earlier_version(texts: &[&str]) -> ShownNotices {
         let mut notices = ShownNotices::default();
@@ -144,26 +148,30 @@ mod tests {
         notices
     }
 
-    fn count_new<const N: usize>(notices: &mut ShownNotices, texts: [&str; N], now: u64) -> usize {
+    fn count_new<const N: usize>(
+        notices: &mut ShownNotices,
+        texts: [&str; N],
+        now: Timestamp,
+    ) -> usize {
         notices.note_config_hints(&texts.map(String::from), now).len()
     }
 
     #[test]
     fn reworded_hints_are_not_shown_again_but_later_ones_are() {
         let mut notices = of_earlier_version(&["same", "old", "other job", "notes about apps 1"]);
-        assert_eq!(count_new(&mut notices, ["same", "new"], NOW + DAY), 0);
-        assert_eq!(count_new(&mut notices, ["second job"], NOW + DAY), 0);
-        assert_eq!(count_new(&mut notices, ["later"], NOW + DAY), 1);
+        assert_eq!(count_new(&mut notices, ["same", "new"], NOW.plus(DAY)), 0);
+        assert_eq!(count_new(&mut notices, ["second job"], NOW.plus(DAY)), 0);
+        assert_eq!(count_new(&mut notices, ["later"], NOW.plus(DAY)), 1);
 
-        assert!(!notices.note_app_hints(2, NOW + DAY));
-        assert!(notices.note_app_hints(3, NOW + DAY));
+        assert!(!notices.note_app_hints(2, NOW.plus(DAY)));
+        assert!(notices.note_app_hints(3, NOW.plus(DAY)));
     }
 
     #[test]
     fn an_upgrade_does_not_hide_an_additional_hint() {
         assert_eq!(count_new(&mut of_earlier_version(&["same"]), ["same", "more"], NOW), 1);
         assert_eq!(count_new(&mut of_earlier_version(&["old"]), ["new", "more"], NOW), 2);
-        assert_eq!(count_new(&mut of_earlier_version(&["ended"]), ["more"], NOW + 3 * DAY), 1);
+        assert_eq!(count_new(&mut of_earlier_version(&["ended"]), ["more"], NOW.plus(3 * DAY)), 1);
     }
 
     #[test]
@@ -171,13 +179,13 @@ mod tests {
         let mut notices = ShownNotices::default();
         assert!(notices.note_shown("everybody can read it", NOW));
         let first = notices.clone();
-        assert!(!notices.note_shown("everybody can read it", NOW + DAY - 1));
+        assert!(!notices.note_shown("everybody can read it", NOW.plus(DAY - 1)));
         assert_eq!(notices, first, "the state has not changed");
         for week in 1..10 {
-            assert!(!notices.note_shown("everybody can read it", NOW + week * 7 * DAY));
+            assert!(!notices.note_shown("everybody can read it", NOW.plus(week * 7 * DAY)));
         }
-        assert!(notices.note_shown("another one", NOW + 63 * DAY));
-        assert!(notices.note_shown("everybody can read it", NOW + 63 * DAY + FORGOTTEN_AFTER));
+        assert!(notices.note_shown("another one", NOW.plus(63 * DAY)));
+        assert!(notices.note_shown("everybody can read it", NOW.plus(63 * DAY + FORGOTTEN_AFTER)));
         assert_eq!(notices.all().count(), 1);
     }
 }

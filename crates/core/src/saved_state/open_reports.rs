@@ -2,6 +2,7 @@
 //! record can have three: its updates fail, it keeps an address that is gone, and DNS returns
 //! something else.
 
+use crate::Timestamp;
 use crate::failure::incident::SentNotification;
 use crate::record::AccountRrSetKey;
 use crate::saved_state::SavedState;
@@ -11,15 +12,15 @@ use alloc::vec::Vec;
 /// One such alarm or warning.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct OpenReport {
-    /// Its start, in seconds since 1970-01-01 UTC.
-    pub since: u64,
+    /// Its start.
+    pub since: Timestamp,
     /// For how many seconds of it the record was outdated.
     pub outdated_seconds: u64,
 }
 
 impl SavedState {
     /// The starts of the problems of a record that a warning has reported.
-    pub fn open_warnings(&self, key: &AccountRrSetKey) -> BTreeSet<u64> {
+    pub fn open_warnings(&self, key: &AccountRrSetKey) -> BTreeSet<Timestamp> {
         let in_dns = self.local.dns.states.get(key).and_then(|state| state.notified_error);
         self.outdated_warning_time(key).into_iter().chain(in_dns).collect()
     }
@@ -37,7 +38,7 @@ impl SavedState {
 
     /// Ends the alarms and warnings of a record that is no longer updated, and returns them. If the
     /// record fails again later, that is news.
-    pub fn take_open_reports(&mut self, key: &AccountRrSetKey, now: u64) -> Vec<OpenReport> {
+    pub fn take_open_reports(&mut self, key: &AccountRrSetKey, now: Timestamp) -> Vec<OpenReport> {
         let mut reports = Vec::new();
         if let Some(incident) = self.incidents.0.remove(key)
             && incident.known != SentNotification::Nothing

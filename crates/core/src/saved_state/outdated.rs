@@ -3,6 +3,7 @@
 //! `left_over` cannot tell that: every failed check resets it, so one loss of IPv6 would cause a
 //! new warning after each outage.
 
+use crate::Timestamp;
 use crate::record::AccountRrSetKey;
 use crate::saved_state::SavedState;
 
@@ -10,14 +11,14 @@ use crate::saved_state::SavedState;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub(super) struct OutdatedWarning {
-    /// Since when the record has been outdated, in seconds since 1970-01-01 UTC.
-    at: u64,
+    /// Since when the record has been outdated.
+    at: Timestamp,
 }
 
 impl SavedState {
     /// Notes that the user is warned about an outdated record. Returns whether this is the first
     /// warning since the record has lost its address.
-    pub fn note_outdated_warning(&mut self, key: &AccountRrSetKey, since: u64) -> bool {
+    pub fn note_outdated_warning(&mut self, key: &AccountRrSetKey, since: Timestamp) -> bool {
         let is_first = !self.outcomes.outdated_warnings.contains_key(key);
         if is_first {
             self.outcomes.outdated_warnings.insert(key.clone(), OutdatedWarning { at: since });
@@ -25,9 +26,8 @@ impl SavedState {
         is_first
     }
 
-    /// Since when a record has been outdated if the user was warned about that, in seconds since
-    /// 1970-01-01 UTC.
-    pub fn outdated_warning_time(&self, key: &AccountRrSetKey) -> Option<u64> {
+    /// Since when a record has been outdated if the user was warned about that.
+    pub fn outdated_warning_time(&self, key: &AccountRrSetKey) -> Option<Timestamp> {
         self.outcomes.outdated_warnings.get(key).map(|warning| warning.at)
     }
 

@@ -4,6 +4,7 @@
 //! Jobs that share a state can have different sources. Each address is therefore saved with the
 //! records of its job, whether they have received it or not.
 
+use crate::Timestamp;
 use crate::address::Family;
 use crate::quorum::uplink::DetectionPath;
 use crate::record::AccountRrSetKey;
@@ -21,8 +22,8 @@ pub struct PublicAddress {
     /// The uplink. `None` stands for the default route.
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "Option::is_none"))]
     pub uplink: Option<String>,
-    /// When a check has first used it, in seconds since 1970-01-01 UTC.
-    pub since: u64,
+    /// When a check has first used it.
+    pub since: Timestamp,
 }
 
 impl PublicAddress {

@@ -1,6 +1,7 @@
 //! The state of updates at write-only providers: the last request, and when unchanged values are
 //! sent again because another client may have updated the name.
 
+use crate::Timestamp;
 use crate::plan::{PushReason, RepeatCause};
 use crate::record::RrSet;
 use crate::saved_state::{AccountRrSetKey, SavedState, SettingsFingerprint};
@@ -19,8 +20,8 @@ const MAX_REPEAT_INTERVAL: u64 = 24 * MIN_REPEAT_INTERVAL;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct LastPush {
-    /// When it was sent, in seconds since 1970-01-01 UTC.
-    pub at: u64,
+    /// When it was sent.
+    pub at: Timestamp,
     /// Whether its effect is known.
     #[cfg_attr(
         feature = "serde",
@@ -71,8 +72,8 @@ pub struct PushRepeats {
     /// Whether the values must be sent again, for example because this machine has been offline
     /// since the last update.
     pub is_due: bool,
-    /// When unchanged values were last sent, in seconds since 1970-01-01 UTC.
-    pub last: Option<u64>,
+    /// When unchanged values were last sent.
+    pub last: Option<Timestamp>,
     /// How often they were sent because the name servers returned other values, since those last
     /// returned the sent ones.
     pub without_effect: u32,
@@ -89,7 +90,7 @@ struct StoredRepeats {
     #[serde(skip_serializing_if = "is_default")]
     was_offline: bool,
     #[serde(skip_serializing_if = "is_default")]
-    last: Option<u64>,
+    last: Option<Timestamp>,
     /// The largest number stands for a set that was never listed.
     #[serde(skip_serializing_if = "is_default")]
     without_effect: u32,
@@ -116,8 +117,8 @@ impl From<StoredRepeats> for PushRepeats {
 impl PushRepeats {
     /// Why unchanged values are sent again now. `None` if they are not. `is_overwritten` means that
     /// the name servers return other values.
-    pub fn cause(&self, is_overwritten: bool, now: u64) -> Option<RepeatCause> {
-        let has_waited = |interval| self.last.is_none_or(|last| now.abs_diff(last) >= interval);
+    pub fn cause(&self, is_overwritten: bool, now: Timestamp) -> Option<RepeatCause> {
+        let has_waited = |interval| self.last.is_none_or(|last| now.distance(last) >= interval);
         if self.is_due && has_waited(MIN_REPEAT_INTERVAL) {
             Some(RepeatCause::Outage)
         } else if is_overwritten && has_waited(self.correction_interval()) {
@@ -133,7 +134,7 @@ impl PushRepeats {
         MIN_REPEAT_INTERVAL.saturating_mul(factor).min(MAX_REPEAT_INTERVAL)
     }
 
-    fn note_accepted(&mut self, reason: &PushReason, now: u64) {
+    fn note_accepted(&mut self, reason: &PushReason, now: Timestamp) {
         *self = match reason {
             PushReason::First | PushReason::Changed(_) => Self::default(),
             PushReason::Refresh(_) | PushReason::Repeat(..) => {
@@ -157,7 +158,7 @@ impl SavedState {
         &mut self,
         key: &AccountRrSetKey,
         values: &[String],
-        now: u64,
+        now: Timestamp,
         account: SettingsFingerprint,
     ) {
         self.note_published(key, values, now);
@@ -166,7 +167,7 @@ impl SavedState {
 
     /// Notes that a request is about to be sent to a provider whose records cannot be read. Until
     /// there is an answer, its effect is unknown.
-    pub fn note_push(&mut self, key: &AccountRrSetKey, now: u64) {
+    pub fn note_push(&mut self, key: &AccountRrSetKey, now: Timestamp) {
         self.entry_mut(key).sent = Some(LastPush { at: now, outcome: PushCertainty::No });
     }
 
@@ -187,7 +188,7 @@ impl SavedState {
 
     /// Notes why an accepted request was sent. This determines when the same values may be sent
     /// again.
-    pub fn note_push_reason(&mut self, key: &AccountRrSetKey, reason: &PushReason, now: u64) {
+    pub fn note_push_reason(&mut self, key: &AccountRrSetKey, reason: &PushReason, now: Timestamp) {
         self.entry_mut(key).repeats.note_accepted(reason, now);
     }
 

@@ -2,6 +2,7 @@
 //! writes. The waits that a provider names, and final refusals of a whole name or account, are in
 //! [`SavedState::stops`].
 
+use crate::Timestamp;
 use crate::failure::suspension::Suspension;
 use crate::failure::suspension::waits::{FailedAttempt, FailureKind, Wait};
 use crate::fault::Fault;
@@ -97,9 +98,9 @@ impl FailedUpdate {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct ReportedWait {
-    /// In seconds since 1970-01-01 UTC. `None` if the record waits for the user.
+    /// `None` if the record waits for the user.
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
-    pub until: Option<u64>,
+    pub until: Option<Timestamp>,
 }
 
 impl SavedState {

@@ -1,5 +1,6 @@
 //! Ends the waits that only the user can end.
 
+use crate::Timestamp;
 use crate::failure::suspension::SuspensionScope;
 use crate::name::DomainName;
 use crate::record::AccountRrSetKey;
@@ -74,7 +75,7 @@ impl SavedState {
 
     /// Like [`Self::lift_suspensions_in`], but at most once an hour for each account, because
     /// `--force` may be in a crontab.
-    pub fn force_suspended_updates_in(&mut self, scope: &ReleaseScope, now: u64) {
+    pub fn force_suspended_updates_in(&mut self, scope: &ReleaseScope, now: Timestamp) {
         let mut by_account: BTreeMap<String, Vec<AccountRrSetKey>> = BTreeMap::new();
         for (suspended, _) in self.suspensions.all() {
             by_account.entry(suspended.account.clone()).or_default();

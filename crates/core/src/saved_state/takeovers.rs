@@ -3,6 +3,7 @@
 //! A user mistypes a hostname, and Dynflare takes over the record of their rented server. Days
 //! later, they remove the hostname, and need that server's address to repair the record.
 
+use crate::Timestamp;
 use crate::address::is_local_address;
 use crate::plan::{PlanNote, PlannedChange};
 use crate::record::AccountRrSetKey;
@@ -15,14 +16,14 @@ use core::net::IpAddr;
 pub struct ReplacedAddress {
     /// The address.
     pub address: IpAddr,
-    /// When it was replaced, in seconds since 1970-01-01 UTC.
-    pub at: u64,
+    /// When it was replaced.
+    pub at: Timestamp,
 }
 
 impl SavedState {
     /// Notes the address of another machine, if this change has replaced one. Must be called before
     /// the new values are noted.
-    pub fn note_takeover(&mut self, key: &AccountRrSetKey, change: &PlannedChange, now: u64) {
+    pub fn note_takeover(&mut self, key: &AccountRrSetKey, change: &PlannedChange, now: Timestamp) {
         if !key.key.rtype.is_address() || change.effect.added.is_empty() {
             return;
         }

@@ -4,6 +4,7 @@ use super::{
     AccountRrSetKey, KEPT, KEPT_FOR, LastPush, PastChange, PushCertainty, PushRepeats,
     SavedRrSetState, SavedState, SettingsFingerprint,
 };
+use crate::Timestamp;
 use crate::desired::record_policy::GraceState;
 use crate::name::DomainName;
 use crate::plan::{KnownValues, ObservedRecords, PlanEffect};
@@ -14,7 +15,7 @@ use alloc::string::{String, ToString};
 use alloc::vec;
 use alloc::vec::Vec;
 
-const NOW: u64 = 1_800_000_000;
+const NOW: Timestamp = Timestamp::from_secs(1_800_000_000);
 
 fn place(account: &str) -> AccountRrSetKey {
     let key = RrSetKey {
@@ -95,7 +96,7 @@ fn an_intended_value_is_managed_but_not_published_until_confirmed() {
         saved_state.managed_values(&place("home")),
         strings(&["192.0.2.1", "192.0.2.2", "192.0.2.3"])
     );
-    saved_state.note_published(&place("home"), &strings(&["192.0.2.3"]), NOW + 1);
+    saved_state.note_published(&place("home"), &strings(&["192.0.2.3"]), NOW.plus(1));
     assert_eq!(saved_state.managed_values(&place("home")), strings(&["192.0.2.3"]));
 }
 
@@ -191,14 +192,18 @@ fn changes_are_kept_in_order_up_to_a_limit() {
         saved_state.note_change(
             &place("home"),
             &effect("192.0.2.1", &format!("198.51.100.{count}")),
-            NOW + count,
+            NOW.plus(count),
         );
     }
     let changes = saved_state.changes(&place("home"));
     assert_eq!(changes.len(), KEPT);
     assert_eq!(
         changes[KEPT - 1],
-        PastChange { at: NOW + 49, from: strings(&["192.0.2.1"]), to: strings(&["198.51.100.49"]) }
+        PastChange {
+            at: NOW.plus(49),
+            from: strings(&["192.0.2.1"]),
+            to: strings(&["198.51.100.49"])
+        }
     );
     assert!(changes.is_sorted_by_key(|change| change.at));
 }
@@ -211,7 +216,7 @@ fn a_change_is_unreported_until_it_is_taken() {
         saved_state.note_change(&at, &effect(from, to), NOW);
     }
     assert_eq!(saved_state.take_unreported_changes(&at), saved_state.changes(&at));
-    saved_state.note_change(&at, &effect("192.0.2.3", "192.0.2.4"), NOW + 1);
+    saved_state.note_change(&at, &effect("192.0.2.3", "192.0.2.4"), NOW.plus(1));
     assert_eq!(saved_state.take_unreported_changes(&at), saved_state.changes(&at)[2..]);
     assert_eq!(saved_state.take_unreported_changes(&at), []);
 }
@@ -239,7 +244,7 @@ fn a_change_is_forgotten_after_exactly_a_day() {
     for (age, kept) in [(KEPT_FOR - 1, 1), (KEPT_FOR, 0)] {
         let mut saved_state = SavedState::default();
         saved_state.note_change(&place("home"), &effect("192.0.2.1", "192.0.2.2"), NOW);
-        saved_state.prune(NOW + age);
+        saved_state.prune(NOW.plus(age));
         assert_eq!(saved_state.changes(&place("home")).len(), kept, "{age}");
     }
 }
@@ -247,7 +252,7 @@ fn a_change_is_forgotten_after_exactly_a_day() {
 #[test]
 fn a_change_far_in_the_future_is_forgotten_too() {
     let mut saved_state = SavedState::default();
-    saved_state.note_change(&place("home"), &effect("192.0.2.1", "192.0.2.2"), NOW + KEPT_FOR);
+    saved_state.note_change(&place("home"), &effect("192.0.2.1", "192.0.2.2"), NOW.plus(KEPT_FOR));
     saved_state.note_change(&place("home"), &effect("192.0.2.2", "192.0.2.3"), NOW);
     assert_eq!(saved_state.changes(&place("home")).len(), 1);
 }
@@ -257,7 +262,7 @@ fn pruning_removes_empty_entries() {
     let mut saved_state = SavedState::default();
     saved_state.note_change(&place("old"), &effect("192.0.2.1", "192.0.2.2"), NOW);
     saved_state.note_published(&place("published"), &strings(&[]), NOW);
-    saved_state.prune(NOW + KEPT_FOR);
+    saved_state.prune(NOW.plus(KEPT_FOR));
     assert_eq!(
         saved_state.entries().map(|(place, _)| place.account.as_str()).collect::<Vec<_>>(),
         ["published"]
@@ -280,9 +285,9 @@ fn a_deleted_record_is_forgotten_a_day_later_unless_its_name_is_used() {
         saved_state.entries().map(|(key, _)| key.clone()).collect()
     };
     let both = [deleted, existing.clone()];
-    assert_eq!(keys(NOW + KEPT_FOR - 1, false), both);
-    assert_eq!(keys(NOW + KEPT_FOR, true), both);
-    assert_eq!(keys(NOW + KEPT_FOR, false), [existing]);
+    assert_eq!(keys(NOW.plus(KEPT_FOR - 1), false), both);
+    assert_eq!(keys(NOW.plus(KEPT_FOR), true), both);
+    assert_eq!(keys(NOW.plus(KEPT_FOR), false), [existing]);
 }
 
 #[test]
@@ -292,7 +297,7 @@ fn the_proxy_of_a_deleted_record_is_forgotten_after_90_days() {
     saved_state.details_mut(&place("home")).proxied = true;
 
     for (days, is_kept) in [(89, true), (90, false)] {
-        saved_state.forget_deleted_records(NOW + days * 24 * 60 * 60, |_| false);
+        saved_state.forget_deleted_records(NOW.plus(days * 24 * 60 * 60), |_| false);
         assert_eq!(saved_state.details(&place("home")).is_some(), is_kept, "{days} days");
     }
 }
@@ -327,15 +332,15 @@ fn a_restored_entry_equals_the_original() {
 #[test]
 fn reports_once_that_outdated_values_have_lasted_for_the_grace_period() {
     let mut saved_state = SavedState::default();
-    let mut look = |at| saved_state.note_values_outdated(&place("home"), NOW + at, 600);
+    let mut look = |at| saved_state.note_values_outdated(&place("home"), NOW.plus(at), 600);
     assert_eq!(
         [0, 300, 600, 900].map(&mut look),
         [GraceState::NotYet, GraceState::NotYet, GraceState::SinceNow, GraceState::Already]
     );
-    assert_eq!(saved_state.note_absence(&place("home"), NOW + 900, 600), 600);
+    assert_eq!(saved_state.note_absence(&place("home"), NOW.plus(900), 600), 600);
     saved_state.note_values_current(&place("home"));
     assert_eq!(
-        saved_state.note_values_outdated(&place("home"), NOW + 1_200, 600),
+        saved_state.note_values_outdated(&place("home"), NOW.plus(1_200), 600),
         GraceState::NotYet
     );
     assert_eq!(
@@ -349,20 +354,20 @@ fn reports_once_that_outdated_values_have_lasted_for_the_grace_period() {
 fn an_absence_grows_with_observations_and_ends_with_an_address() {
     let mut saved_state = SavedState::default();
     assert_eq!(saved_state.note_absence(&place("home"), NOW, 600), 600);
-    assert_eq!(saved_state.note_absence(&place("home"), NOW + 300, 600), 300);
+    assert_eq!(saved_state.note_absence(&place("home"), NOW.plus(300), 600), 300);
     assert_eq!(
-        saved_state.note_absence(&place("other"), NOW + 300, 600),
+        saved_state.note_absence(&place("other"), NOW.plus(300), 600),
         600,
         "each record set is separate"
     );
-    assert_eq!(saved_state.note_absence(&place("home"), NOW + 600, 600), 0);
+    assert_eq!(saved_state.note_absence(&place("home"), NOW.plus(600), 600), 0);
     assert_eq!(
-        saved_state.note_absence(&place("home"), NOW + 900, 600),
+        saved_state.note_absence(&place("home"), NOW.plus(900), 600),
         0,
         "the grace period has already passed"
     );
     saved_state.end_absence(&place("home"));
-    assert_eq!(saved_state.note_absence(&place("home"), NOW + 901, 600), 600);
+    assert_eq!(saved_state.note_absence(&place("home"), NOW.plus(901), 600), 600);
     saved_state.end_absence(&place("home"));
     saved_state.end_absence(&place("other"));
     saved_state.end_absence(&place("never seen"));
@@ -375,25 +380,25 @@ fn an_unknown_effect_stays_unknown_until_a_request_is_accepted() {
     let mut saved_state = SavedState::default();
     let at = place("pushed");
     let request = |at, outcome| Some(LastPush { at, outcome });
-    saved_state.note_push(&at, 10);
+    saved_state.note_push(&at, Timestamp::from_secs(10));
     assert_eq!(
         saved_state.last_push(&at),
-        request(10, PushCertainty::No),
+        request(Timestamp::from_secs(10), PushCertainty::No),
         "unknown, as after a crash or a missing answer"
     );
-    saved_state.note_push(&at, 20);
-    saved_state.note_push_refused(&at, request(10, PushCertainty::No));
+    saved_state.note_push(&at, Timestamp::from_secs(20));
+    saved_state.note_push_refused(&at, request(Timestamp::from_secs(10), PushCertainty::No));
     assert_eq!(
         saved_state.last_push(&at),
-        request(20, PushCertainty::No),
+        request(Timestamp::from_secs(20), PushCertainty::No),
         "the refusal does not clarify the earlier request"
     );
-    saved_state.note_push(&at, 30);
-    saved_state.note_push_not_sent(&at, request(20, PushCertainty::No));
-    assert_eq!(saved_state.last_push(&at), request(20, PushCertainty::No));
-    saved_state.note_published(&at, &["192.0.2.1".to_owned()], 40);
-    assert_eq!(saved_state.last_push(&at), request(20, PushCertainty::Yes));
-    saved_state.note_push(&at, 50);
-    saved_state.note_push_refused(&at, request(20, PushCertainty::Yes));
-    assert_eq!(saved_state.last_push(&at), request(50, PushCertainty::Yes));
+    saved_state.note_push(&at, Timestamp::from_secs(30));
+    saved_state.note_push_not_sent(&at, request(Timestamp::from_secs(20), PushCertainty::No));
+    assert_eq!(saved_state.last_push(&at), request(Timestamp::from_secs(20), PushCertainty::No));
+    saved_state.note_published(&at, &["192.0.2.1".to_owned()], Timestamp::from_secs(40));
+    assert_eq!(saved_state.last_push(&at), request(Timestamp::from_secs(20), PushCertainty::Yes));
+    saved_state.note_push(&at, Timestamp::from_secs(50));
+    saved_state.note_push_refused(&at, request(Timestamp::from_secs(20), PushCertainty::Yes));
+    assert_eq!(saved_state.last_push(&at), request(Timestamp::from_secs(50), PushCertainty::Yes));
 }

@@ -3,8 +3,9 @@
 //!
 //! Cron jobs for different zones can share one state. An address is therefore not removed after a
 //! listing. Instead, each zone has the time of its last one, which shows the addresses that it has
-//! covered. All times are in seconds since 1970-01-01 UTC.
+//! covered.
 
+use crate::Timestamp;
 use crate::address::Family;
 use crate::name::DomainName;
 use crate::record::RecordType;
@@ -54,7 +55,7 @@ pub struct UnlistedState {
     zones: BTreeMap<ZoneQuery, SearchedZone>,
     /// When a listing has last shown each hostname that the user was told about.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
-    announced: BTreeMap<DomainName, u64>,
+    announced: BTreeMap<DomainName, Timestamp>,
     /// The previous addresses that each of them had then.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     announced_addresses: BTreeMap<DomainName, Vec<IpAddr>>,
@@ -70,10 +71,10 @@ pub struct UnlistedState {
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
 struct ZoneSearch {
     /// When the last search began, even if it failed.
-    tried: u64,
+    tried: Timestamp,
     /// When the last successful one began.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
-    searched: Option<u64>,
+    searched: Option<Timestamp>,
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     zones: BTreeSet<DomainName>,
 }
@@ -84,7 +85,7 @@ struct ZoneSearch {
 struct OwnAddress {
     /// When another address has replaced it. `None` while it is current.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
-    replaced: Option<u64>,
+    replaced: Option<Timestamp>,
     /// Why the last check with `update_unlisted` would not have let hostnames follow to it.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     doubt: Option<AddressDoubt>,
@@ -97,10 +98,10 @@ struct OwnAddress {
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
 struct SearchedZone {
     /// When the last listing began, even if it failed.
-    tried: u64,
+    tried: Timestamp,
     /// When the last successful one began.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
-    listed: Option<u64>,
+    listed: Option<Timestamp>,
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     found: ZoneFindings,
 }
@@ -229,7 +230,7 @@ impl UnlistedState {
     }
 
     /// When another address has replaced this one. `None` if it is current or unknown.
-    pub fn replaced_at(&self, address: IpAddr) -> Option<u64> {
+    pub fn replaced_at(&self, address: IpAddr) -> Option<Timestamp> {
         self.addresses.get(&address)?.replaced
     }
 
@@ -257,7 +258,7 @@ impl UnlistedState {
     }
 
     /// Notes that another address has replaced a current one.
-    pub fn note_replaced(&mut self, address: IpAddr, now: u64) {
+    pub fn note_replaced(&mut self, address: IpAddr, now: Timestamp) {
         if let Some(own) = self.addresses.get_mut(&address) {
             own.replaced.get_or_insert(now);
         }
@@ -278,13 +279,13 @@ impl UnlistedState {
     }
 
     /// Whether a zone should be listed now.
-    pub fn is_due(&self, zone: &ZoneQuery, now: u64) -> bool {
+    pub fn is_due(&self, zone: &ZoneQuery, now: Timestamp) -> bool {
         !was_just_tried(self.last_attempt(zone), now)
             && !self.sought_addresses(zone, now).is_empty()
     }
 
     /// Whether a job should search its account for further zones now, to list those that are due.
-    pub fn is_search_due(&self, job: &ZoneQuery, now: u64) -> bool {
+    pub fn is_search_due(&self, job: &ZoneQuery, now: Timestamp) -> bool {
         let search = self.searches.get(job);
         if was_just_tried(search.map(|search| search.tried), now) {
             return false;
@@ -297,12 +298,17 @@ impl UnlistedState {
     }
 
     /// Notes that such a search begins.
-    pub fn note_search_attempt(&mut self, job: &ZoneQuery, now: u64) {
+    pub fn note_search_attempt(&mut self, job: &ZoneQuery, now: Timestamp) {
         self.searches.entry(job.clone()).or_default().tried = now;
     }
 
     /// Notes the zones that a search has found, which began at `started`.
-    pub fn note_search(&mut self, job: &ZoneQuery, zones: BTreeSet<DomainName>, started: u64) {
+    pub fn note_search(
+        &mut self,
+        job: &ZoneQuery,
+        zones: BTreeSet<DomainName>,
+        started: Timestamp,
+    ) {
         let search = ZoneSearch { tried: started, searched: Some(started), zones };
         self.searches.insert(job.clone(), search);
     }
@@ -314,20 +320,20 @@ impl UnlistedState {
     }
 
     /// When the last listing of a zone began.
-    pub fn last_attempt(&self, zone: &ZoneQuery) -> Option<u64> {
+    pub fn last_attempt(&self, zone: &ZoneQuery) -> Option<Timestamp> {
         self.zones.get(zone).map(|watched| watched.tried)
     }
 
     /// The addresses that a listing searches for: those whose wait has ended since the zone was
     /// last listed, and those that it had then.
-    pub fn sought_addresses(&self, zone: &ZoneQuery, now: u64) -> BTreeSet<IpAddr> {
+    pub fn sought_addresses(&self, zone: &ZoneQuery, now: Timestamp) -> BTreeSet<IpAddr> {
         let watched = self.zones.get(zone);
         let last_listing = watched.and_then(|watched| watched.listed);
 
         let mut sought = BTreeSet::new();
         for (address, replaced) in self.replacements() {
             let was_found = watched.is_some_and(|zone| zone.found.addresses.contains(&address));
-            let has_waited = replaced.saturating_add(WAIT) <= now;
+            let has_waited = replaced.plus(WAIT) <= now;
             if is_uncovered(replaced, last_listing, now) || (has_waited && was_found) {
                 sought.insert(address);
             }
@@ -336,7 +342,7 @@ impl UnlistedState {
     }
 
     /// Notes that a listing begins.
-    pub fn note_attempt(&mut self, zone: &ZoneQuery, now: u64) {
+    pub fn note_attempt(&mut self, zone: &ZoneQuery, now: Timestamp) {
         self.zones.entry(zone.clone()).or_default().tried = now;
     }
 
@@ -346,7 +352,7 @@ impl UnlistedState {
         &mut self,
         zone: &ZoneQuery,
         mut found: ZoneFindings,
-        started: u64,
+        started: Timestamp,
     ) -> ZoneFindings {
         let mut has_new_unsaved = false;
         let others = self.findings().filter(|(other, _)| *other != zone);
@@ -380,7 +386,12 @@ impl UnlistedState {
     /// A user with `update_unlisted` corrects a reported hostname by hand, and relies on it to
     /// follow. If it breaks again, it has another address than before, and is announced again. A
     /// record that is unchanged is not, however often this machine's address changes.
-    fn note_announced(&mut self, zone: &ZoneQuery, hostname: &LeftBehindName, now: u64) -> bool {
+    fn note_announced(
+        &mut self,
+        zone: &ZoneQuery,
+        hostname: &LeftBehindName,
+        now: Timestamp,
+    ) -> bool {
         let LeftBehindName { name, addresses, .. } = hostname;
         let is_first_time = self.announced.insert(name.clone(), now).is_none();
 
@@ -407,10 +418,10 @@ impl UnlistedState {
     }
 
     /// Removes what is too old to matter.
-    pub fn prune(&mut self, now: u64) {
-        let is_recent = |at: u64| at.abs_diff(now) < MAX_AGE;
+    pub fn prune(&mut self, now: Timestamp) {
+        let is_recent = |at: Timestamp| at.distance(now) < MAX_AGE;
 
-        self.announced.retain(|_, last_seen| last_seen.abs_diff(now) < QUIET_TIME);
+        self.announced.retain(|_, last_seen| last_seen.distance(now) < QUIET_TIME);
         self.announced_addresses.retain(|name, _| self.announced.contains_key(name));
         self.searches.retain(|_, search| is_recent(search.tried));
         self.zones.retain(|_, watched| is_recent(watched.tried));
@@ -441,27 +452,27 @@ impl UnlistedState {
     }
 
     /// The previous addresses, each with the time at which it was replaced.
-    fn replacements(&self) -> impl Iterator<Item = (IpAddr, u64)> {
+    fn replacements(&self) -> impl Iterator<Item = (IpAddr, Timestamp)> {
         self.addresses.iter().filter_map(|(address, own)| Some((*address, own.replaced?)))
     }
 
     /// Those of them that no hostname is known to have.
-    fn unfound_replacements(&self) -> Vec<(IpAddr, u64)> {
+    fn unfound_replacements(&self) -> Vec<(IpAddr, Timestamp)> {
         let found: BTreeSet<_> = self.findings().flat_map(|(_, found)| &found.addresses).collect();
         self.replacements().filter(|(address, _)| !found.contains(address)).collect()
     }
 }
 
-fn was_just_tried(tried: Option<u64>, now: u64) -> bool {
+fn was_just_tried(tried: Option<Timestamp>, now: Timestamp) -> bool {
     // The clock may have been ahead.
-    tried.is_some_and(|tried| tried.abs_diff(now) < LISTING_INTERVAL)
+    tried.is_some_and(|tried| tried.distance(now) < LISTING_INTERVAL)
 }
 
 /// Whether the wait for an address has ended, and no request has succeeded since then.
-fn is_uncovered(replaced: u64, last_success: Option<u64>, now: u64) -> bool {
-    let due = replaced.saturating_add(WAIT);
+fn is_uncovered(replaced: Timestamp, last_success: Option<Timestamp>, now: Timestamp) -> bool {
+    let due = replaced.plus(WAIT);
     let is_covered = last_success.is_some_and(|at| (due..=now).contains(&at));
-    due <= now && !is_covered && replaced.abs_diff(now) < MAX_AGE
+    due <= now && !is_covered && replaced.distance(now) < MAX_AGE
 }
 
 impl SavedState {

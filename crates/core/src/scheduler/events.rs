@@ -1,5 +1,6 @@
 //! The events that the scheduler handles and the actions that it returns.
 
+use crate::Timestamp;
 use crate::failure::suspension::waits::Wait;
 use crate::fault::FaultClass;
 use crate::pacing::MonotonicTime;
@@ -18,8 +19,8 @@ use core::time::Duration;
 pub struct CurrentTime {
     /// The time since the daemon started. Never decreases.
     pub at: MonotonicTime,
-    /// The seconds since 1970-01-01 UTC by the system clock. Can jump.
-    pub wall: u64,
+    /// The time on the system clock. Can jump.
+    pub wall: Timestamp,
 }
 
 /// What happened.
@@ -248,7 +249,7 @@ impl RoundCause {
     }
 }
 
-/// Notifications for the user, sent once per incident. Times are in seconds since 1970-01-01 UTC.
+/// Notifications for the user, sent once per incident.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum IncidentNotification {
     /// A record has failed repeatedly.
@@ -258,7 +259,7 @@ pub enum IncidentNotification {
         /// The number of successive failures.
         times: u32,
         /// The time of the first failure.
-        since: u64,
+        since: Timestamp,
     },
     /// A record needs the attention of the user.
     Refused {
@@ -270,7 +271,7 @@ pub enum IncidentNotification {
         /// The index in [`SchedulerSettings::records`].
         record: usize,
         /// The time of the first failure.
-        since: u64,
+        since: Timestamp,
     },
     /// The configuration file is invalid.
     ConfigWrong(String),

@@ -1,5 +1,6 @@
 //! Rounds: when one starts, which records it includes, and how its results are processed.
 
+use crate::Timestamp;
 use crate::fault::FaultClass;
 use crate::pacing::{Jitter, MonotonicTime};
 use crate::scheduler::events::{
@@ -219,7 +220,7 @@ impl Scheduler {
             }
             RegularSchedule::Times(calendar) => {
                 let delay = Jitter::random_delay(LATE, self.random.next_u64());
-                let wait = |time: u64| Duration::from_secs(time.saturating_sub(now.wall).max(1));
+                let wait = |time: Timestamp| Duration::from_secs(time.since(now.wall).max(1));
                 calendar.next(now.wall).map(|time| now.at + wait(time) + delay)
             }
             RegularSchedule::EventsOnly => None,

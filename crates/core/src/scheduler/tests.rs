@@ -1,6 +1,7 @@
 //! Tests of the scheduler, one situation each. The tests in `tests/walk` use random events.
 
 use super::*;
+use crate::Timestamp;
 use crate::address::Family;
 use crate::desired::record_policy::CleanupPolicy;
 use crate::failure::incident::{Incident, Incidents, SentNotification};
@@ -29,12 +30,15 @@ const FOR_USER: WaitOutcome = WaitOutcome::Failed(Some(Wait::ForUser));
 
 /// A wait of five minutes after a failure at this time.
 fn waiting_from(seconds: u64) -> WaitOutcome {
-    let until = now(seconds).wall + 300;
+    let until = now(seconds).wall.plus(300);
     WaitOutcome::Failed(Some(Wait::Timed { until, seconds: 300, reason: WaitReason::Failure }))
 }
 
 fn now(seconds: u64) -> CurrentTime {
-    CurrentTime { at: MonotonicTime::from_millis(seconds * 1_000), wall: 1_000_000 + seconds }
+    CurrentTime {
+        at: MonotonicTime::from_millis(seconds * 1_000),
+        wall: Timestamp::from_secs(1_000_000 + seconds),
+    }
 }
 
 fn line() -> DetectionPath {
@@ -233,8 +237,10 @@ fn records_set_by_one_request_are_retried_together() {
     scheduler.handle_event(now(0), DaemonEvent::Tick);
     scheduler.handle_event(now(1), report(&[AttemptOutcome::NotAgreed; 3], "203.0.113.7"));
     let first = scheduler.next_try(0).min(scheduler.next_try(1)).expect("retries are planned");
-    let actions =
-        scheduler.handle_event(CurrentTime { at: first, wall: 1_000_002 }, DaemonEvent::Tick);
+    let actions = scheduler.handle_event(
+        CurrentTime { at: first, wall: Timestamp::from_secs(1_000_002) },
+        DaemonEvent::Tick,
+    );
     let [SchedulerAction::Round { records, cause: RoundCause::Retry }] = &actions[..] else {
         panic!("{actions:?}")
     };
@@ -247,7 +253,10 @@ fn records_set_by_one_request_are_retried_together() {
 #[test]
 fn interface_changes_are_combined_before_a_round_starts() {
     let mut scheduler = settled();
-    let at = |millis: u64| CurrentTime { at: MonotonicTime::from_millis(millis), wall: 1_000_000 };
+    let at = |millis: u64| CurrentTime {
+        at: MonotonicTime::from_millis(millis),
+        wall: Timestamp::from_secs(1_000_000),
+    };
     assert_eq!(
         scheduler.handle_event(at(10_000), DaemonEvent::Noticed(RoundTrigger::Interfaces)),
         []
@@ -330,7 +339,7 @@ fn a_slow_provider_does_not_delay_others_and_is_retried_after_its_answer() {
         ),
         (vec![], None)
     );
-    assert_eq!(scheduler.last_healthy(), Some(1_000_030));
+    assert_eq!(scheduler.last_healthy(), Some(Timestamp::from_secs(1_000_030)));
 }
 
 #[test]
@@ -381,7 +390,7 @@ fn notifies_once_of_an_incident_and_once_of_its_end() {
         report(&[AttemptOutcome::Right, AttemptOutcome::Right], "203.0.113.7"),
     ));
     actions.retain(|action| matches!(action, SchedulerAction::Tell(_)));
-    let since = 1_000_400;
+    let since = Timestamp::from_secs(1_000_400);
     assert_eq!(
         actions,
         [
@@ -442,7 +451,7 @@ fn incidents_of_earlier_processes_are_not_reported_again() {
             incidents.note(&want("one", "a.example.org").place, incident, "", at.wall);
         }
     }
-    let since = 1_000_000;
+    let since = Timestamp::from_secs(1_000_000);
     let failing =
         SchedulerAction::Tell(IncidentNotification::Failing { record: 0, times: 3, since });
     let recovered = SchedulerAction::Tell(IncidentNotification::Recovered { record: 0, since });
@@ -469,12 +478,15 @@ fn incidents_reported_by_a_concurrent_process_are_not_reported_again() {
 
     // The other process found another failure and reported it. This process must report the
     // recovery.
-    let incident = Incident { known: SentNotification::Refused, ..Incident::begin(1_000_004) };
+    let incident = Incident {
+        known: SentNotification::Refused,
+        ..Incident::begin(Timestamp::from_secs(1_000_004))
+    };
     let mut incidents = Incidents::default();
-    incidents.note(&key(&scheduler), incident, "refused", 1_000_004);
+    incidents.note(&key(&scheduler), incident, "refused", Timestamp::from_secs(1_000_004));
     scheduler.sync_incidents(&incidents, now(20));
     scheduler.handle_event(now(20), DaemonEvent::Noticed(RoundTrigger::Kick));
-    let since = 1_000_004;
+    let since = Timestamp::from_secs(1_000_004);
     let actions = scheduler.handle_event(now(21), right());
     assert!(
         actions
@@ -486,9 +498,17 @@ fn incidents_reported_by_a_concurrent_process_are_not_reported_again() {
 #[test]
 fn a_new_process_starts_with_short_delays() {
     let mut incidents = Incidents::default();
-    let incident =
-        Incident { times: 1_000, known: SentNotification::Failing, ..Incident::begin(900_000) };
-    incidents.note(&want("one", "a.example.org").place, incident, "", 900_000);
+    let incident = Incident {
+        times: 1_000,
+        known: SentNotification::Failing,
+        ..Incident::begin(Timestamp::from_secs(900_000))
+    };
+    incidents.note(
+        &want("one", "a.example.org").place,
+        incident,
+        "",
+        Timestamp::from_secs(900_000),
+    );
     let mut scheduler = new_scheduler().with_incidents(&incidents, now(0));
     scheduler.handle_event(now(0), DaemonEvent::Tick);
     scheduler.handle_event(
@@ -515,7 +535,7 @@ fn a_refused_credential_is_reported_at_once_and_retried_after_its_wait() {
         [SchedulerAction::Tell(IncidentNotification::Failing {
             record: 0,
             times: 1,
-            since: 1_000_011
+            since: Timestamp::from_secs(1_000_011)
         })]
     );
     assert_eq!(scheduler.next_try(0), Some(now(311).at));
@@ -579,8 +599,10 @@ fn shutdown_finishes_writes_within_five_seconds() {
     let mut at = MonotonicTime::from_millis(1_000);
     while let Some(due) = scheduler.next_wake_up() {
         at = due;
-        actions
-            .extend(scheduler.handle_event(CurrentTime { at, wall: 1_000_000 }, DaemonEvent::Tick));
+        actions.extend(scheduler.handle_event(
+            CurrentTime { at, wall: Timestamp::from_secs(1_000_000) },
+            DaemonEvent::Tick,
+        ));
     }
     assert_eq!(
         actions,
@@ -595,7 +617,9 @@ fn cancels_a_round_that_hangs() {
     scheduler.handle_event(now(0), DaemonEvent::Tick);
     let due = scheduler.next_wake_up().expect("the round has a time limit");
     assert_eq!(
-        scheduler.handle_event(CurrentTime { at: due, wall: 0 }, DaemonEvent::Tick).first(),
+        scheduler
+            .handle_event(CurrentTime { at: due, wall: Timestamp::EPOCH }, DaemonEvent::Tick)
+            .first(),
         Some(&SchedulerAction::DropRound)
     );
     assert!(scheduler.next_wake_up().is_some());
@@ -605,13 +629,16 @@ fn cancels_a_round_that_hangs() {
 #[test]
 fn stays_healthy_for_three_intervals_after_a_successful_round() {
     let mut scheduler = settled();
-    assert_eq!(scheduler.healthy_until(), 1_000_001 + 900);
+    assert_eq!(scheduler.healthy_until(), Timestamp::from_secs(1_000_001 + 900));
     scheduler.handle_event(now(400), DaemonEvent::Tick);
     scheduler.handle_event(
         now(401),
         report(&[AttemptOutcome::NotAgreed, AttemptOutcome::Right], "203.0.113.7"),
     );
-    assert_eq!((scheduler.last_healthy(), scheduler.healthy_until()), (Some(1_000_001), 1_000_901));
+    assert_eq!(
+        (scheduler.last_healthy(), scheduler.healthy_until()),
+        (Some(Timestamp::from_secs(1_000_001)), Timestamp::from_secs(1_000_901))
+    );
 }
 
 /// A schedule for every full hour.
@@ -619,8 +646,8 @@ fn stays_healthy_for_three_intervals_after_a_successful_round() {
 struct Hourly;
 
 impl CalendarSchedule for Hourly {
-    fn next(&self, after: u64) -> Option<u64> {
-        Some((after / 3_600 + 1) * 3_600)
+    fn next(&self, after: Timestamp) -> Option<Timestamp> {
+        Some(Timestamp::from_secs((after.as_secs() / 3_600 + 1) * 3_600))
     }
 }
 
@@ -638,7 +665,7 @@ fn scheduled_rounds_start_up_to_30_seconds_late_at_random() {
         // The test starts 10 s after a full hour.
         let at = |millis: u64| CurrentTime {
             at: MonotonicTime::from_millis(millis),
-            wall: 3_600_010 + millis / 1_000,
+            wall: Timestamp::from_secs(3_600_010 + millis / 1_000),
         };
         let mut scheduler = Scheduler::new(wants(timing), at(0), seed);
         scheduler.handle_event(at(0), DaemonEvent::Tick);

@@ -1,5 +1,6 @@
 //! The configured times of the scheduler, and its constants.
 
+use crate::Timestamp;
 use crate::desired::record_policy::CleanupPolicy;
 use crate::pacing::{Backoff, Jitter};
 use alloc::boxed::Box;
@@ -19,8 +20,8 @@ pub enum RegularSchedule {
 
 /// Computes the times of a schedule such as a cron expression.
 pub trait CalendarSchedule: fmt::Debug + Send {
-    /// The first time after `after`, both in seconds since 1970-01-01 UTC. `None` if there is none.
-    fn next(&self, after: u64) -> Option<u64>;
+    /// The first time after `after`. `None` if there is none.
+    fn next(&self, after: Timestamp) -> Option<Timestamp>;
 }
 
 /// The configured times.

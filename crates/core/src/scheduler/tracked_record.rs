@@ -1,5 +1,6 @@
 //! The state of one record: whether it is up to date, and when it is processed next.
 
+use crate::Timestamp;
 use crate::failure::incident::{Incident, SentNotification};
 use crate::failure::suspension::waits::{OUTAGE_BACKOFF, Wait};
 use crate::fault::FaultClass;
@@ -40,9 +41,9 @@ struct Stopwatch {
 /// A change that requires a notification.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum IncidentChange {
-    Failing { times: u32, since: u64 },
+    Failing { times: u32, since: Timestamp },
     Refused,
-    Recovered { since: u64 },
+    Recovered { since: Timestamp },
 }
 
 /// The scheduler's state of one record.
@@ -71,7 +72,7 @@ pub(super) struct TrackedRecord {
 impl TrackedRecord {
     /// Continues an incident of an earlier process.
     pub(super) fn resume_incident(&mut self, incident: Incident, now: CurrentTime) {
-        let before = Duration::from_secs(now.wall.saturating_sub(incident.since));
+        let before = Duration::from_secs(now.wall.since(incident.since));
         self.incident = Some(incident);
         self.incident_age = Stopwatch { started: now.at, before };
     }
@@ -273,8 +274,7 @@ impl TrackedRecord {
 
     /// Counts a failure, and plans the next attempt for the end of its wait.
     fn follow_wait(&mut self, outcome: WaitOutcome, now: CurrentTime, random: u64) {
-        let end_of =
-            |wait: Wait| Some(now.at + Duration::from_secs(wait.until()?.saturating_sub(now.wall)));
+        let end_of = |wait: Wait| Some(now.at + Duration::from_secs(wait.until()?.since(now.wall)));
 
         self.schedule = match outcome {
             WaitOutcome::Failed(wait) if wait.is_none_or(Wait::is_brief) => {

@@ -7,6 +7,7 @@
 use crate::promises::Promises;
 use crate::records::{READABLE, RECORDS, RecordResult, Records, WRITE_ONLY, is_readable};
 use crate::{MINUTE, SECOND, pick};
+use dynflare_core::Timestamp;
 use dynflare_core::address::Family;
 use dynflare_core::desired::record_policy::CleanupPolicy;
 use dynflare_core::failure::incident::Incidents;
@@ -252,7 +253,10 @@ impl SimulatedDaemon {
 }
 
 fn clock(time: u64) -> CurrentTime {
-    CurrentTime { at: MonotonicTime::from_millis(time), wall: 1_750_000_000 + time / SECOND }
+    CurrentTime {
+        at: MonotonicTime::from_millis(time),
+        wall: Timestamp::from_secs(1_750_000_000 + time / SECOND),
+    }
 }
 
 fn address(number: u8) -> IpAddr {

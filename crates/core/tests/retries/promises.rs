@@ -126,7 +126,7 @@ fn retry_due(result: &RecordResult, now: CurrentTime) -> Option<u64> {
             }),
         )) => OUTAGE_DELAY,
         Some(WaitOutcome::Failed(Some(wait)) | WaitOutcome::Held(wait)) => {
-            wait.until()?.saturating_sub(now.wall) * SECOND
+            wait.until()?.since(now.wall) * SECOND
         }
     };
     Some(now.at.millis() + delay)

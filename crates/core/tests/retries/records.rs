@@ -1,6 +1,7 @@
 //! The records, their providers, and the failures that the daemon remembers. As in a real round,
 //! [`decide_wait`] decides whether a request is sent.
 
+use dynflare_core::Timestamp;
 use dynflare_core::failure::suspension::waits::{
     FailedAttempt, FailureKind, RefusalKind, Wait, WaitFacts, WaitPeriod, WaitReason, decide_wait,
 };
@@ -88,7 +89,12 @@ impl Records {
     }
 
     /// The result for a record that gets no request, because it is up to date or has to wait.
-    pub(crate) fn skip(&self, index: usize, address: IpAddr, now: u64) -> Option<RecordResult> {
+    pub(crate) fn skip(
+        &self,
+        index: usize,
+        address: IpAddr,
+        now: Timestamp,
+    ) -> Option<RecordResult> {
         if self.published[index] == Some(address) && self.failures[index].is_none() {
             return Some(RecordResult::new(index, AttemptOutcome::AsBefore));
         }
@@ -149,7 +155,7 @@ impl Records {
         }
     }
 
-    fn wait(&self, index: usize, address: IpAddr, now: u64) -> Option<Wait> {
+    fn wait(&self, index: usize, address: IpAddr, now: Timestamp) -> Option<Wait> {
         decide_wait(&WaitFacts {
             values: &[address.to_string()],
             requested: self.requested_waits[index],

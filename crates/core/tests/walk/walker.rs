@@ -4,6 +4,7 @@ mod healing;
 
 use crate::laws::{Laws, PASSING, STAYING};
 use crate::world::{Mood, REFUSAL_WAIT, Voice, When, World, line, start_waits, timed_wait};
+use dynflare_core::Timestamp;
 use dynflare_core::address::Family;
 use dynflare_core::desired::record_policy::CleanupPolicy;
 use dynflare_core::failure::suspension::waits::WaitReason;
@@ -60,8 +61,9 @@ enum Happening {
 struct Daily;
 
 impl CalendarSchedule for Daily {
-    fn next(&self, after: u64) -> Option<u64> {
-        Some((after + 86_400 - 60) / 86_400 * 86_400 + 60).filter(|next| *next > after)
+    fn next(&self, after: Timestamp) -> Option<Timestamp> {
+        let day = after.plus(86_400).minus(60).as_secs() / 86_400;
+        Some(Timestamp::from_secs(day * 86_400 + 60)).filter(|next| *next > after)
     }
 }
 
@@ -81,7 +83,7 @@ pub(crate) struct Walker {
     random: Random,
     at: u64,
     /// The difference between the system time and the monotonic clock, in seconds.
-    wall: u64,
+    wall: Timestamp,
     agenda: BTreeMap<(u64, u64), Happening>,
     entries: u64,
     round: Option<Running>,
@@ -96,7 +98,7 @@ impl Walker {
     pub(crate) fn new(habit: Habit, seed: u64) -> Self {
         let mut random = Random::new(seed);
         let wants = wants(habit, &mut random);
-        let start = 1_750_000_000;
+        let start = Timestamp::from_secs(1_750_000_000);
         let accounts: Vec<String> = ACCOUNTS.map(str::to_owned).to_vec();
         let mut world = World::new(&accounts);
         world.wish(&wants.records, &mut random);
@@ -161,7 +163,10 @@ impl Walker {
     }
 
     fn now(&self) -> CurrentTime {
-        CurrentTime { at: MonotonicTime::from_millis(self.at), wall: self.wall + self.at / 1_000 }
+        CurrentTime {
+            at: MonotonicTime::from_millis(self.at),
+            wall: self.wall.plus(self.at / 1_000),
+        }
     }
 
     fn on(&mut self, event: DaemonEvent) {
@@ -341,15 +346,15 @@ impl Walker {
             6 | 7 => self.provider(),
             8 => {
                 // During a suspend, the monotonic clock stops.
-                self.wall += self.random.below(12 * 3_600);
+                self.wall = self.wall.plus(self.random.below(12 * 3_600));
                 self.on(DaemonEvent::Noticed(RoundTrigger::Resumed));
             }
             9 => {
                 let years = 10 * 365 * 86_400;
                 self.wall = if self.random.chance(1, 2) {
-                    self.wall + self.random.below(years)
+                    self.wall.plus(self.random.below(years))
                 } else {
-                    self.wall.saturating_sub(self.random.below(years))
+                    self.wall.minus(self.random.below(years))
                 };
                 self.on(DaemonEvent::Noticed(RoundTrigger::ClockSet));
             }

@@ -1,6 +1,7 @@
 //! Simulates the environment of the scheduler: the addresses of this machine, the sources that
 //! report them, the providers with their records, and the faults of all of these.
 
+use dynflare_core::Timestamp;
 use dynflare_core::address::Family;
 use dynflare_core::desired::record_policy::{CleanupPolicy, RecordPolicy};
 use dynflare_core::failure::suspension::waits::{Wait, WaitReason};
@@ -62,7 +63,7 @@ struct Held {
     published: Option<Vec<IpAddr>>,
     found_right: Option<Vec<IpAddr>>,
     /// When it was last written, in system time.
-    written: Option<u64>,
+    written: Option<Timestamp>,
     /// The number of successive rounds that found no address.
     looks: u32,
 }
@@ -71,7 +72,7 @@ struct Held {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct When {
     pub(crate) at: MonotonicTime,
-    pub(crate) wall: u64,
+    pub(crate) wall: Timestamp,
     /// Whether its detections were stopped early.
     pub(crate) stopped: bool,
     /// Whether all faults have ended.
@@ -164,10 +165,10 @@ impl World {
 
     /// The age of a record's values and the age at which they must be written again, in seconds.
     /// `None` if they are not written again.
-    pub(crate) fn age(&self, scheduled: &ScheduledRecord, wall: u64) -> Option<(u64, u64)> {
+    pub(crate) fn age(&self, scheduled: &ScheduledRecord, wall: Timestamp) -> Option<(u64, u64)> {
         let after = self.conditions.get(&scheduled.place)?.refresh_after?;
         let held = self.held.get(&scheduled.place).filter(|held| held.published.is_some())?;
-        Some((held.written.map_or(u64::MAX, |written| wall.saturating_sub(written)), after))
+        Some((held.written.map_or(u64::MAX, |written| wall.since(written)), after))
     }
 
     /// Another client changes the record at its provider.
@@ -293,7 +294,7 @@ impl World {
         &mut self,
         scheduled: &ScheduledRecord,
         agreed: &BTreeMap<DetectionPath, Opinion>,
-        wall: u64,
+        wall: Timestamp,
     ) -> Result<Option<Vec<IpAddr>>, AttemptOutcome> {
         let known: Option<Vec<Opinion>> =
             scheduled.lines.iter().map(|line| agreed.get(line).copied()).collect();
@@ -402,7 +403,7 @@ impl World {
 impl Held {
     /// Stores the values. Asserts that a record is only deleted if its policy allows it, after the
     /// grace period.
-    fn write(&mut self, desired: Vec<IpAddr>, conditions: RecordPolicy, wall: u64) {
+    fn write(&mut self, desired: Vec<IpAddr>, conditions: RecordPolicy, wall: Timestamp) {
         if desired.is_empty() {
             assert_eq!(
                 conditions.on_no_address,
@@ -427,16 +428,16 @@ pub(crate) const REFUSAL_WAIT: u64 = 300;
 
 /// A wait of this length. It gets its end from [`start_waits`].
 pub(crate) fn timed_wait(seconds: u64, reason: WaitReason) -> WaitOutcome {
-    WaitOutcome::Failed(Some(Wait::Timed { until: 0, seconds, reason }))
+    WaitOutcome::Failed(Some(Wait::Timed { until: Timestamp::EPOCH, seconds, reason }))
 }
 
 /// Lets the waits of these results start now, as the daemon does when it receives them.
-pub(crate) fn start_waits(endings: &mut [(usize, AttemptOutcome)], wall: u64) {
+pub(crate) fn start_waits(endings: &mut [(usize, AttemptOutcome)], wall: Timestamp) {
     for (_, ending) in endings {
         if let AttemptOutcome::Refused(wait) | AttemptOutcome::Failed(_, wait) = ending
             && let WaitOutcome::Failed(Some(Wait::Timed { until, seconds, .. })) = wait
         {
-            *until = wall + *seconds;
+            *until = wall.plus(*seconds);
         }
     }
 }

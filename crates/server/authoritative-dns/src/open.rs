@@ -200,6 +200,6 @@ fn soa(soa: &Soa, serial: u32) -> Vec<u8> {
 /// A serial number from the clock: the seconds since 1970. They fit into 32 bits until 2106 and
 /// then wrap around, which serial number arithmetic allows.
 fn clock() -> u32 {
-    let [.., a, b, c, d] = tsig::now().to_be_bytes();
+    let [.., a, b, c, d] = tsig::now().as_secs().to_be_bytes();
     u32::from_be_bytes([a, b, c, d]).max(1)
 }

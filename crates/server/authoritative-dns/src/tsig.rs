@@ -11,6 +11,7 @@ use crate::counted::{push, take, take_fixed};
 use crate::message::{ANY, DnsMessageRecord, HEADER_SIZE, ParsedDnsRequest};
 use crate::name::WireName;
 use crate::rdata::code;
+use dynflare_core::Timestamp;
 use dynflare_core::name::DomainName;
 use dynflare_record_data::TsigAlgorithm;
 use ring::hmac;
@@ -75,7 +76,7 @@ const BAD_TRUNC: u16 = 22;
 #[derive(Clone)]
 struct TsigRdata {
     algorithm: WireName,
-    time: u64,
+    time: Timestamp,
     fudge: u16,
     mac: Vec<u8>,
     id: u16,
@@ -85,7 +86,7 @@ struct TsigRdata {
 
 impl TsigRdata {
     /// The data of a record that has no signature yet.
-    fn unsigned(algorithm: WireName, id: u16, time: u64) -> Self {
+    fn unsigned(algorithm: WireName, id: u16, time: Timestamp) -> Self {
         Self {
             algorithm,
             time,
@@ -102,6 +103,7 @@ impl TsigRdata {
         let mut rest = octets.get(at..record.data_end)?;
         let time =
             take_fixed::<6>(&mut rest)?.iter().fold(0, |time, octet| time << 8 | u64::from(*octet));
+        let time = Timestamp::from_secs(time);
         let fudge = u16::from_be_bytes(take_fixed(&mut rest)?);
         let mac = take(&mut rest)?.to_vec();
         let [id, error] = [take_fixed(&mut rest)?, take_fixed(&mut rest)?].map(u16::from_be_bytes);
@@ -111,7 +113,8 @@ impl TsigRdata {
 
     fn encode(&self) -> Vec<u8> {
         let mut data =
-            [&*self.algorithm, &self.time.to_be_bytes()[2..], &self.fudge.to_be_bytes()].concat();
+            [&*self.algorithm, &self.time.as_secs().to_be_bytes()[2..], &self.fudge.to_be_bytes()]
+                .concat();
         push(&mut data, &self.mac);
         data.extend([self.id, self.error].map(u16::to_be_bytes).as_flattened());
         push(&mut data, &self.other);
@@ -140,7 +143,7 @@ impl TsigRdata {
         // The original ID replaces that of the message.
         signed.extend(self.id.to_be_bytes());
         signed.extend_from_slice(&message[2..]);
-        let (time, fudge) = (&self.time.to_be_bytes()[2..], &self.fudge.to_be_bytes());
+        let (time, fudge) = (&self.time.as_secs().to_be_bytes()[2..], &self.fudge.to_be_bytes());
         if is_first {
             // The TSIG variables (§4.3.3).
             let (class, ttl, error) = (&ANY.to_be_bytes(), &[0; 4], &self.error.to_be_bytes());
@@ -199,7 +202,7 @@ pub(crate) enum TsigVerification {
 pub(crate) fn check<'k>(
     request: &ParsedDnsRequest<'_>,
     keys: impl Iterator<Item = &'k TsigHmacKey>,
-    now: u64,
+    now: Timestamp,
 ) -> TsigVerification {
     let Some(record) = &request.tsig else { return TsigVerification::Malformed };
     let Some(fields) = TsigRdata::read(request.octets, record) else {
@@ -218,10 +221,10 @@ pub(crate) fn check<'k>(
     }
     signer.key = Some(key.clone());
     signer.fields.mac.clone_from(&fields.mac);
-    if now.abs_diff(fields.time) > u64::from(fields.fudge) {
+    if now.distance(fields.time) > u64::from(fields.fudge) {
         // The answer has the time of the request, and that of the server as its other data
         // (§5.2.3).
-        signer.fields.other = now.to_be_bytes()[2..].to_vec();
+        signer.fields.other = now.as_secs().to_be_bytes()[2..].to_vec();
         return signer.refuse(BAD_TIME);
     }
     signer.fields.time = now;
@@ -231,9 +234,9 @@ pub(crate) fn check<'k>(
     TsigVerification::Verified(number, signer)
 }
 
-/// The current time, in seconds since 1970.
-pub(crate) fn now() -> u64 {
-    SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).map_or(0, |since| since.as_secs())
+/// The current time.
+pub(crate) fn now() -> Timestamp {
+    Timestamp::from_secs(SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs())
 }
 
 /// Compares two slices of the same length in constant time.

@@ -5,6 +5,7 @@
 //! data, and reads none.
 
 use crate::update::rate::{ClientRateLimit, ClientRateLimiter, RateDecision};
+use dynflare_core::Timestamp;
 use dynflare_net::connection::local_address::{for_both_families, is_in_local_network};
 use dynflare_net::connection::port_probe::{PortProtocol, PortState, probe};
 use dynflare_net::echo::connect_back::{ConnectBackKey, ConnectBackRequest};
@@ -59,12 +60,12 @@ impl ConnectBackHandler {
         &self,
         query: &str,
         client: IpAddr,
-        now: u64,
+        now: Timestamp,
     ) -> Result<ConnectBackRequest, ServerResponse> {
         let refuse = |reason: &str| ServerResponse::text(403, reason);
         let request = ConnectBackRequest::from_query(query, &self.key)
             .ok_or_else(|| refuse("the request is not signed with the key of this server"))?;
-        if now.abs_diff(request.time) > WINDOW {
+        if now.distance(request.time) > WINDOW {
             return Err(refuse(&format!(
                 "the clocks of client and server differ by more than {WINDOW} s"
             )));
@@ -81,7 +82,7 @@ impl ConnectBackHandler {
         }
 
         let mut accepted = self.accepted.lock();
-        accepted.retain(|earlier| now.abs_diff(earlier.time) <= WINDOW);
+        accepted.retain(|earlier| now.distance(earlier.time) <= WINDOW);
         if accepted.contains(&request) {
             return Err(refuse("this request was already answered"));
         }
@@ -109,7 +110,7 @@ mod tests {
     use super::*;
     use dynflare_net::echo::echo_signature::{Nonce, SigningKeyKind, generate_key};
 
-    const NOW: u64 = 1_700_000_000;
+    const NOW: Timestamp = Timestamp::from_secs(1_700_000_000);
     const CLIENT: &str = "203.0.113.7";
 
     fn handler(kind: SigningKeyKind) -> Result<ConnectBackHandler, &'static str> {
@@ -117,7 +118,7 @@ mod tests {
         ConnectBackHandler::new(Some(&EchoSigner::parse(&key).expect("a key")))
     }
 
-    fn query(handler: &ConnectBackHandler, to: &str, time: u64) -> String {
+    fn query(handler: &ConnectBackHandler, to: &str, time: Timestamp) -> String {
         let to = (to.parse::<IpAddr>().expect("an address"), 443).into();
         let path = ConnectBackRequest { nonce: Nonce::fresh().expect("randomness"), to, time }
             .path(&handler.key);
@@ -142,14 +143,14 @@ mod tests {
     fn only_accepts_a_recent_signed_request_for_its_public_sender() {
         let [handler, other] =
             [SigningKeyKind::HmacSha256; 2].map(|kind| handler(kind).expect("a handler"));
-        assert_eq!(refusal(&handler, &query(&handler, CLIENT, NOW - WINDOW), CLIENT), None);
+        assert_eq!(refusal(&handler, &query(&handler, CLIENT, NOW.minus(WINDOW)), CLIENT), None);
         let own_network = ["127.0.0.1", "10.0.0.1", "100.64.5.5", "0.0.0.0", "::1", "fd00::1"]
             .map(|client| (query(&handler, client, NOW), client, "own network"));
         let others = [
             (String::new(), CLIENT, "not signed"),
             (query(&other, CLIENT, NOW), CLIENT, "not signed"),
-            (query(&handler, CLIENT, NOW - WINDOW - 1), CLIENT, "clocks"),
-            (query(&handler, CLIENT, NOW + WINDOW + 1), CLIENT, "clocks"),
+            (query(&handler, CLIENT, NOW.minus(WINDOW + 1)), CLIENT, "clocks"),
+            (query(&handler, CLIENT, NOW.plus(WINDOW + 1)), CLIENT, "clocks"),
             (query(&handler, "203.0.113.8", NOW), CLIENT, "only connects to the sender"),
         ];
         for (query, client, reason) in own_network.into_iter().chain(others) {

@@ -93,7 +93,7 @@ impl EchoHandler {
                 );
             };
             let time = unix_now();
-            document["time"] = time.into();
+            document["time"] = time.as_secs().into();
             document["nonce"] = nonce.as_str().into();
             if let Some(signer) = &self.signer {
                 let signature = signer.sign(&EchoStatement { nonce: &nonce, address, time });

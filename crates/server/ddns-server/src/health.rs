@@ -189,7 +189,7 @@ fn families(
     if let Some(status) = certificate {
         let expiry_sample = status
             .valid_until
-            .map(|at| (Vec::new(), to_sample_value(unix_time(at))))
+            .map(|at| (Vec::new(), to_sample_value(unix_time(at).as_secs())))
             .into_iter()
             .collect();
         let help = "Unix time when the active certificate expires.";

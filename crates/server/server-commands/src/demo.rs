@@ -7,6 +7,7 @@ use crate::demo_servers::nameserver::DemoNameServer;
 use dynflare_cli_common::exit::Exit;
 use dynflare_cli_common::options::OutputFormat;
 use dynflare_cli_common::output::Output;
+use dynflare_core::Timestamp;
 use dynflare_core::address::{Family, Prefix};
 use dynflare_core::decision::safety::SafetyLimits;
 use dynflare_core::desired::record_policy::{FamilyRequirement, RecordPolicy};
@@ -198,7 +199,7 @@ impl DemoEnvironment {
                 ..SafetyLimits::default()
             },
             state: StateHandle::default(),
-            now: 0,
+            now: Timestamp::EPOCH,
             mode: RoundMode::Apply,
             interrupt: Interrupt::default(),
             dns: None,

@@ -43,22 +43,19 @@ pub(super) async fn find(changes: &[AnswerChange]) -> Vec<NameConcern> {
 
 async fn read_zone(place: &RecordPlace, ended: &BTreeSet<&DomainName>) -> Option<Vec<Record>> {
     let name = place.zone.clone()?;
-    let records = match listing_adapter(place.adapter.as_ref()?) {
-        Some(adapter) => {
-            let zone = place.find_zone().await.ok()??;
-            adapter.list_records(&zone, RecordFilter::All).await.ok()?
+    let records = if let Some(adapter) = listing_adapter(place.adapter.as_ref()?) {
+        let zone = place.find_zone().await.ok()??;
+        adapter.list_records(&zone, RecordFilter::All).await.ok()?
+    } else {
+        let mut keys = vec![RrSetKey { name: name.clone(), rtype: RecordType::Mx }];
+        if ended.contains(&name) {
+            let www = DomainName::parse_in("www", &name).ok()?;
+            keys.push(RrSetKey { name: www, rtype: RecordType::Cname });
         }
-        None => {
-            let mut keys = vec![RrSetKey { name: name.clone(), rtype: RecordType::Mx }];
-            if ended.contains(&name) {
-                let www = DomainName::parse_in("www", &name).ok()?;
-                keys.push(RrSetKey { name: www, rtype: RecordType::Cname });
-            }
 
-            let places: Vec<_> = keys.into_iter().map(|key| place.with_key(key)).collect();
-            let sets = lookup::records(&places).await.into_iter().flatten().flatten();
-            sets.flat_map(|set| set.records).collect()
-        }
+        let places: Vec<_> = keys.into_iter().map(|key| place.with_key(key)).collect();
+        let sets = lookup::records(&places).await.into_iter().flatten().flatten();
+        sets.flat_map(|set| set.records).collect()
     };
     Some(records)
 }

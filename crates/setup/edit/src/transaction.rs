@@ -30,6 +30,7 @@ use crate::{EditError, options, write_test};
 use dynflare_cli_common::exit::Exit;
 use dynflare_cli_common::output_file::{StagedFiles, WrittenFiles};
 use dynflare_config::{ConfigArguments, Environment, Settings};
+use dynflare_core::Timestamp;
 use dynflare_core::fault::FaultClass;
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::config_lock::{ConfigLock, LockTimeoutError};
@@ -85,8 +86,8 @@ pub struct TaskContext<'c> {
 struct Transaction<'t> {
     edit: &'t PreparedEdit,
     context: &'t TaskContext<'t>,
-    /// When it began, in seconds since 1970-01-01 UTC.
-    started: u64,
+    /// When it began.
+    started: Timestamp,
     /// The new settings.
     settings: Arc<Settings>,
     state: StateHandle,

@@ -5,6 +5,7 @@
 //! can send forms with the browser's cookies.
 
 use crate::form::FormData;
+use dynflare_core::Timestamp;
 use dynflare_net::files::atomic_file;
 use dynflare_net::http_server::{IncomingRequest, header_values};
 use dynflare_net::secret::Secret;
@@ -48,7 +49,7 @@ pub(super) const KNOWN_BROWSER: SessionKind =
 pub struct BrowserSessions {
     kind: SessionKind,
     /// The ends of the sessions, by their hashes.
-    ends: BTreeMap<String, u64>,
+    ends: BTreeMap<String, Timestamp>,
     /// Keeps the sessions across restarts.
     file: Option<PathBuf>,
 }
@@ -122,7 +123,7 @@ impl BrowserSessions {
         &self,
         request: &IncomingRequest<'_>,
         password: &Secret,
-        now: u64,
+        now: Timestamp,
     ) -> Option<String> {
         let is_valid = |cookie: &&str| {
             self.ends.get(&hash(&[cookie, password.expose()])).is_some_and(|end| now < *end)
@@ -136,7 +137,7 @@ impl BrowserSessions {
         &mut self,
         request: &IncomingRequest<'_>,
         password: &Secret,
-        now: u64,
+        now: Timestamp,
     ) -> HeaderValue {
         let oldest =
             self.ends.iter().min_by_key(|(_, end)| **end).map(|(oldest, _)| oldest.clone());
@@ -148,7 +149,7 @@ impl BrowserSessions {
 
         let SessionKind { cookie: name, lifetime, .. } = self.kind;
         let cookie = random_text();
-        self.ends.insert(hash(&[cookie.expose(), password.expose()]), now + lifetime);
+        self.ends.insert(hash(&[cookie.expose(), password.expose()]), now.plus(lifetime));
         self.save();
 
         let port = header_values(request.headers, "host")
@@ -211,17 +212,19 @@ mod tests {
     fn a_session_ends_after_a_week_with_a_new_password_and_on_request() {
         let mut sessions = BrowserSessions::default();
         let password = Secret::new("one");
-        let cookie = sessions.start(&request(&HeaderMap::new()), &password, 0);
+        let cookie = sessions.start(&request(&HeaderMap::new()), &password, Timestamp::EPOCH);
         let cookie = cookie.to_str().expect("ASCII").split(';').next().unwrap_or_default();
         let headers = HeaderMap::from_iter([(
             hyper::header::COOKIE,
             format!("a=1; {cookie}").parse().expect("ASCII"),
         )]);
         let request = request(&headers);
-        assert!(sessions.form_token(&request, &password, 7 * DAY - 1).is_some());
-        assert_eq!(sessions.form_token(&request, &password, 7 * DAY), None);
-        assert_eq!(sessions.form_token(&request, &Secret::new("two"), 0), None);
+        assert!(
+            sessions.form_token(&request, &password, Timestamp::from_secs(7 * DAY - 1)).is_some()
+        );
+        assert_eq!(sessions.form_token(&request, &password, Timestamp::from_secs(7 * DAY)), None);
+        assert_eq!(sessions.form_token(&request, &Secret::new("two"), Timestamp::EPOCH), None);
         sessions.end(&request, &password);
-        assert_eq!(sessions.form_token(&request, &password, 0), None);
+        assert_eq!(sessions.form_token(&request, &password, Timestamp::EPOCH), None);
     }
 }

@@ -5,6 +5,7 @@
 use crate::daemon::schedule::round_results::{ended, finished, words};
 use crate::daemon::schedule::script::{Scenario, ScenarioSettings, Step, letter};
 use dynflare::config::{self, Environment, SecretsToRead, Settings};
+use dynflare_core::Timestamp;
 use dynflare_core::address::Family;
 use dynflare_core::fault::FaultClass;
 use dynflare_core::record::RrSetKey;
@@ -42,9 +43,9 @@ thread_local! {
     static START: Cell<Option<Instant>> = const { Cell::new(None) };
 }
 
-fn wall() -> u64 {
+fn wall() -> Timestamp {
     let passed = START.get().map_or(0, |start| start.elapsed().as_secs());
-    u64::try_from(WALL.get().saturating_add_unsigned(passed)).unwrap_or(0)
+    Timestamp::from_secs(u64::try_from(WALL.get().saturating_add_unsigned(passed)).unwrap_or(0))
 }
 
 /// How late the loop may act: timers are rounded up to whole milliseconds.

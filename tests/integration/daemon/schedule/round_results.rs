@@ -1,6 +1,7 @@
 //! Creates the results of rounds from the words of a scenario, and describes incidents in the same
 //! words.
 
+use dynflare_core::Timestamp;
 use dynflare_core::address::Family;
 use dynflare_core::decision::safety;
 use dynflare_core::desired::record_policy::GraceState;
@@ -116,5 +117,5 @@ fn heard(agreed: IpAddr) -> Arc<DetectionReport> {
 
 pub(crate) fn finished(records: Vec<RecordEvent>, agreed: Option<IpAddr>) -> RoundOutcome {
     let detections = agreed.map(heard).into_iter().collect();
-    RoundOutcome { started: 0, records, detections, open_breakers: Vec::new() }
+    RoundOutcome { started: Timestamp::EPOCH, records, detections, open_breakers: Vec::new() }
 }

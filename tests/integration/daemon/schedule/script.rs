@@ -11,6 +11,7 @@
 //! Actions: `round CAUSE PLACE…` (`!` after a place means that the provider is read even if the
 //! address is unchanged), `stop asking`, `drop round`, `ask`, `load`, `withdraw`, `end`, `tell …`.
 
+use dynflare_core::Timestamp;
 use dynflare_core::address::Family;
 use dynflare_core::desired::record_policy::CleanupPolicy;
 use dynflare_core::failure::suspension::waits::Wait;
@@ -185,7 +186,10 @@ impl Scenario {
 
 fn now(at: u64, wall: i64) -> CurrentTime {
     let wall = wall.saturating_add_unsigned(at / 1_000);
-    CurrentTime { at: MonotonicTime::from_millis(at), wall: u64::try_from(wall).unwrap_or(0) }
+    CurrentTime {
+        at: MonotonicTime::from_millis(at),
+        wall: Timestamp::from_secs(u64::try_from(wall).unwrap_or(0)),
+    }
 }
 
 fn millis(seconds: f64) -> u64 {

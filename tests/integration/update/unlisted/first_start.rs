@@ -212,7 +212,10 @@ async fn the_state_of_the_previous_version_is_read_whole_and_its_lists_keep_thei
     assert_eq!(read, saved);
 
     let since = saved["watch"]["following"]["stays"][VPS]["since"].as_i64().expect("a time");
-    move_times(&home.state(), i64::try_from(dynflare_engine::now()).expect("a time") - since);
+    move_times(
+        &home.state(),
+        i64::try_from(dynflare_engine::now().as_secs()).expect("a time") - since,
+    );
     let config = home.lab.config(SETTINGS);
     home.update(&config, VPS).await.says("").warns("");
     assert_eq!(home.lab.cloudflare.writes(), []);

@@ -107,7 +107,7 @@ impl ShownProblems {
         self.advance(now);
         self.is_outdated = report.is_outdated.unwrap_or(self.is_outdated);
 
-        let mut causes = BTreeSet::from_iter(report.causes.iter().copied());
+        let mut causes: BTreeSet<_> = report.causes.iter().copied().collect();
         if report.has_lost_address && !causes.contains(&Cause::Line) {
             causes.insert(Cause::LostIpv6);
         }

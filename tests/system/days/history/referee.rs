@@ -114,7 +114,7 @@ impl HistoryReferee {
             self.problems.note_alarm(cause);
         }
 
-        let causes = BTreeSet::from_iter(report.causes.iter().copied());
+        let causes: BTreeSet<_> = report.causes.iter().copied().collect();
         if causes.len() < report.causes.len() || !causes.is_subset(&self.possible_causes) {
             let text = format!("has a status with a wrong or a repeated cause:\n{status}");
             self.note_breach(now, Promise::OneOutageIsOneProblem, &text);

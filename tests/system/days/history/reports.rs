@@ -1,6 +1,7 @@
 //! Reads the output of `dynflare status` and `dynflare history`, and the timeline, as a user does.
 
 use crate::days::clock::{HOUR, MINUTE, SECOND, START, Time};
+use dynflare_core::Timestamp;
 use dynflare_report::time_format::TimeFormatter;
 use std::ops::Range;
 
@@ -82,7 +83,8 @@ pub(super) struct Line<'a> {
 impl<'a> Line<'a> {
     pub(super) fn parse(line: &'a str) -> Self {
         let (time, text) = line.split_once("  ").unwrap_or_else(|| panic!("no time: {line}"));
-        let seconds = TimeFormatter::utc().parse_past(time, 0).expect("a time");
+        let seconds =
+            TimeFormatter::utc().parse_past(time, Timestamp::EPOCH).expect("a time").as_secs();
         Self { at: seconds * SECOND - START, text }
     }
 

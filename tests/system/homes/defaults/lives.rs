@@ -52,7 +52,6 @@ fn a_person_gets_what_they_have_answered_and_a_true_result() {
     let seeds = |count| selected_seeds().unwrap_or(0..count);
     let mut lives = seeds(length(3, 30)).flat_map(Life::examples_with_person).collect_vec();
     lives.extend(seeds(length(5, 200)).map(Life::with_person));
-    if let Some(only) = crate::days::variable("TMP_ONLY") { lives.retain(|life| only.split('|').any(|one| format!("{life:?}").contains(one))); } //TMP
 
     judge_lives(&lives, &[Invariant::Accepted, Invariant::Result]);
 }
@@ -65,7 +64,6 @@ fn judge_lives(lives: &[Life], further: &[Invariant]) {
         run_at_home(lab, &format!("{life:?}"), async || live(lab, life).await)
     });
 
-    if let Some(path) = crate::days::variable("TMP_SHOW") { std::fs::write(path, results.iter().map(|(life, (referee, text))| format!("=== {life:?}\n{:?}\n{text}\n", referee.breaches)).join("")).expect("x"); } //TMP
     let failures = results.iter().filter(|(_, (referee, _))| !referee.breaches.is_empty());
     for (number, (life, (referee, transcript))) in failures.enumerate() {
         println!("{life:?}");

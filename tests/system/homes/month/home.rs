@@ -3,6 +3,7 @@
 use super::provider::{self, ACCOUNTS};
 use super::referee::{Referee, Situation};
 use async_trait::async_trait;
+use dynflare_core::Timestamp;
 use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::pacing::random::Random;
@@ -36,19 +37,20 @@ pub(super) const RELOAD: Trigger = Trigger::Reload(ReloadCause::File);
 thread_local! {
     /// The start of the simulation, and the system time at that moment. A paused runtime has one
     /// thread.
-    static CLOCK: Cell<(Instant, u64)> = Cell::new((Instant::now(), 1_800_000_000));
+    static CLOCK: Cell<(Instant, Timestamp)> =
+        Cell::new((Instant::now(), Timestamp::from_secs(1_800_000_000)));
 }
 
-/// The system time, in seconds since 1970.
-pub(super) fn now() -> u64 {
+/// The system time.
+pub(super) fn now() -> Timestamp {
     let (start, time) = CLOCK.get();
-    time + start.elapsed().as_secs()
+    time.plus(start.elapsed().as_secs())
 }
 
 /// Advances only the system time.
 pub(super) fn skip_time(duration: Duration) {
     let (start, time) = CLOCK.get();
-    CLOCK.set((start, time + duration.as_secs()));
+    CLOCK.set((start, time.plus(duration.as_secs())));
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -3,6 +3,7 @@
 
 use super::home::{EVENTS, HomeEvent, VPN_ADDRESS, now};
 use super::provider::{ACCOUNTS, StoredRecord, has_proxy, option_of};
+use dynflare_core::Timestamp;
 use dynflare_core::name::DomainName;
 use dynflare_core::pacing::random::Random;
 use dynflare_core::record::{RecordType, RrSetKey};
@@ -67,7 +68,7 @@ impl Situation {
 
 #[derive(Debug)]
 struct Write {
-    at: u64,
+    at: Timestamp,
     before: String,
     after: String,
 }
@@ -110,15 +111,15 @@ impl RecordFacts {
             .iter()
             .filter(|write| write.before != write.after && !write.before.is_empty())
             .collect();
-        let was_replaced = |address: &str, at: u64, writes: &[&Write]| {
-            writes.iter().any(|write| write.before == address && at - write.at < FLAP_WINDOW)
+        let was_replaced = |address: &str, at: Timestamp, writes: &[&Write]| {
+            writes.iter().any(|write| write.before == address && at.since(write.at) < FLAP_WINDOW)
         };
         let alternates = replacements.split_last().is_some_and(|(last, earlier)| {
             was_replaced(&last.after, last.at, earlier)
                 && was_replaced(address, now(), &replacements)
         });
-        let is_too_often =
-            self.writes.iter().filter(|write| now() - write.at < 3600).count() >= CHANGES_PER_HOUR;
+        let is_too_often = self.writes.iter().filter(|write| now().since(write.at) < 3600).count()
+            >= CHANGES_PER_HOUR;
         (alternates && address != self.in_dns.address) || is_too_often
     }
 }
@@ -188,12 +189,12 @@ impl Referee {
             assert!(
                 !std::mem::replace(&mut facts.is_unread, true),
                 "{key} is created again at {}",
-                now()
+                now().as_secs()
             );
             (facts.expected, facts.in_dns.address) = (record.option, String::new());
         }
 
-        facts.writes.retain(|write| now() - write.at < 2 * 3600);
+        facts.writes.retain(|write| now().since(write.at) < 2 * 3600);
         facts.writes.push(Write {
             at: now(),
             before: facts.in_dns.address.clone(),
@@ -261,13 +262,13 @@ impl Referee {
             assert!(
                 address.is_none() || has_address,
                 "{key} lacks its address at {}: {situation:?} {facts:#?}",
-                now()
+                now().as_secs()
             );
             assert_eq!(
                 facts.in_dns.option,
                 facts.expected,
                 "the option of {key} at {}: {situation:?} {facts:#?}",
-                now()
+                now().as_secs()
             );
             let is_as_asked =
                 has_address && facts.seen.option == option && !situation.is_behind_vpn(&key);
@@ -303,7 +304,7 @@ impl Referee {
             assert!(
                 facts.overdue <= limit,
                 "{key} is not updated at {}: {situation:?} {facts:#?}",
-                now()
+                now().as_secs()
             );
         }
         for (account, condition) in ACCOUNTS.into_iter().zip(status.name_conditions()) {
@@ -317,7 +318,7 @@ impl Referee {
             assert!(
                 is_acceptable,
                 "{account} is {condition:?} at {}: {situation:?} {:#?} {:#?}",
-                now(),
+                now().as_secs(),
                 of_name().collect::<Vec<_>>(),
                 status.records
             );
@@ -347,7 +348,7 @@ impl Referee {
             "no answer",
         ] {
             assert!(
-                self.history.iter().any(|event| event.sentence(0).contains(text)),
+                self.history.iter().any(|event| event.sentence(Timestamp::EPOCH).contains(text)),
                 "no event with `{text}`"
             );
         }

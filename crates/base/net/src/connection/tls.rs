@@ -8,6 +8,7 @@
 
 use crate::error::{ServerCertificateError, os_error_text};
 use crate::{ByteStream, NetError, RequestPhase};
+use dynflare_core::Timestamp;
 use parking_lot::Mutex;
 use rustls::client::{Resumption, WebPkiServerVerifier};
 use rustls::pki_types::pem::PemObject;
@@ -288,11 +289,15 @@ fn certificate_error(error: &CertificateError) -> ServerCertificateError {
                 presented: presented.iter().take(4).map(|name| plain(name)).collect(),
             }
         }
-        CertificateError::ExpiredContext { time, not_after } => {
-            ServerCertificateError::Expired { end: not_after.as_secs(), now: time.as_secs() }
-        }
+        CertificateError::ExpiredContext { time, not_after } => ServerCertificateError::Expired {
+            end: Timestamp::from_secs(not_after.as_secs()),
+            now: Timestamp::from_secs(time.as_secs()),
+        },
         CertificateError::NotValidYetContext { time, not_before } => {
-            ServerCertificateError::NotYetValid { begin: not_before.as_secs(), now: time.as_secs() }
+            ServerCertificateError::NotYetValid {
+                begin: Timestamp::from_secs(not_before.as_secs()),
+                now: Timestamp::from_secs(time.as_secs()),
+            }
         }
         other => ServerCertificateError::Other(other.to_string()),
     }

@@ -6,6 +6,7 @@
 
 use crate::echo::echo_signature::{EchoSigner, EchoVerifier, Nonce};
 use crate::text::encoding::{from_hex, from_percent, hex, percent};
+use dynflare_core::Timestamp;
 use ring::hmac;
 use std::net::SocketAddr;
 
@@ -47,8 +48,8 @@ pub struct ConnectBackRequest {
     pub nonce: Nonce,
     /// The client's public address, and the port.
     pub to: SocketAddr,
-    /// The client's time, in seconds since 1970.
-    pub time: u64,
+    /// The client's time.
+    pub time: Timestamp,
 }
 
 impl ConnectBackRequest {
@@ -58,7 +59,7 @@ impl ConnectBackRequest {
         format!(
             "{PATH}?nonce={}&to={to}&time={}&signature={signature}",
             self.nonce.as_str(),
-            self.time
+            self.time.as_secs()
         )
     }
 
@@ -68,7 +69,7 @@ impl ConnectBackRequest {
         let request = Self {
             nonce: Nonce::parse(field("nonce=")?)?,
             to: from_percent(field("to=")?).parse().ok()?,
-            time: field("time=")?.parse().ok()?,
+            time: Timestamp::from_secs(field("time=")?.parse().ok()?),
         };
         key.has_signed(&request.text("request"), field("signature=")?).then_some(request)
     }
@@ -88,7 +89,12 @@ impl ConnectBackRequest {
     }
 
     fn text(&self, subject: &str) -> String {
-        format!("{LABEL}\n{subject}\n{}\n{}\n{}\n", self.nonce.as_str(), self.to, self.time)
+        format!(
+            "{LABEL}\n{subject}\n{}\n{}\n{}\n",
+            self.nonce.as_str(),
+            self.to,
+            self.time.as_secs()
+        )
     }
 }
 
@@ -104,7 +110,11 @@ mod tests {
 
     fn request() -> ConnectBackRequest {
         let to = "[2001:db8::7]:443".parse().expect("an address");
-        ConnectBackRequest { nonce: Nonce::fresh().expect("randomness"), to, time: 1_700_000_000 }
+        ConnectBackRequest {
+            nonce: Nonce::fresh().expect("randomness"),
+            to,
+            time: Timestamp::from_secs(1_700_000_000),
+        }
     }
 
     #[test]

@@ -8,6 +8,7 @@
 
 use crate::secret::Secret;
 use crate::text::encoding::{from_hex, hex};
+use dynflare_core::Timestamp;
 use dynflare_core::fault::{Fault, FaultClass};
 use ring::hmac;
 use ring::signature::{ED25519, Ed25519KeyPair, KeyPair, UnparsedPublicKey};
@@ -74,8 +75,8 @@ pub struct EchoStatement<'a> {
     pub nonce: &'a Nonce,
     /// The address of the client, as the server sees it.
     pub address: IpAddr,
-    /// The server's time, in seconds since 1970.
-    pub time: u64,
+    /// The server's time.
+    pub time: Timestamp,
 }
 
 impl EchoStatement<'_> {
@@ -83,7 +84,12 @@ impl EchoStatement<'_> {
     /// never have the same text.
     fn text(&self) -> String {
         let family = if self.address.is_ipv4() { "ipv4" } else { "ipv6" };
-        format!("{LABEL}\n{}\n{family}\n{}\n{}\n", self.nonce.as_str(), self.address, self.time)
+        format!(
+            "{LABEL}\n{}\n{family}\n{}\n{}\n",
+            self.nonce.as_str(),
+            self.address,
+            self.time.as_secs()
+        )
     }
 }
 
@@ -250,7 +256,8 @@ mod tests {
             let (signer, verifier) = pair(scheme);
             let nonce = Nonce::fresh().expect("randomness");
             let address = "203.0.113.7".parse().expect("an address");
-            let statement = EchoStatement { nonce: &nonce, address, time: 1_700_000_000 };
+            let statement =
+                EchoStatement { nonce: &nonce, address, time: Timestamp::from_secs(1_700_000_000) };
             let signature = signer.sign(&statement);
             assert!(verifier.is_signed(&statement, &signature));
             let other = Nonce::fresh().expect("randomness");
@@ -261,7 +268,7 @@ mod tests {
                     address: "::ffff:203.0.113.7".parse().expect("an address"),
                     ..statement
                 },
-                EchoStatement { time: 1_700_000_001, ..statement },
+                EchoStatement { time: Timestamp::from_secs(1_700_000_001), ..statement },
             ] {
                 assert!(!verifier.is_signed(&changed, &signature), "{changed:?}");
             }
@@ -296,7 +303,7 @@ mod tests {
         let statement = EchoStatement {
             nonce: &nonce,
             address: "203.0.113.7".parse().expect("an address"),
-            time: 1_700_000_000,
+            time: Timestamp::from_secs(1_700_000_000),
         };
         assert_eq!(
             signer.sign(&statement),

@@ -1,13 +1,14 @@
-//! Times in whole seconds since 1970.
+//! Reads the system clock.
 
+use dynflare_core::Timestamp;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-/// A time in seconds since 1970. An earlier time is 0.
-pub fn unix_time(time: SystemTime) -> u64 {
-    time.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs()
+/// Rounds a time down to whole seconds. A time before 1970 becomes [`Timestamp::EPOCH`].
+pub fn unix_time(time: SystemTime) -> Timestamp {
+    Timestamp::from_secs(time.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs())
 }
 
-/// The current time in seconds since 1970.
-pub fn unix_now() -> u64 {
+/// The current time.
+pub fn unix_now() -> Timestamp {
     unix_time(SystemTime::now())
 }

@@ -28,7 +28,9 @@ impl ServerClocks {
             .and_then(|age| age.to_str().ok()?.trim().parse::<i64>().ok())
             .unwrap_or(0);
         let Some(server_time) = http_date::of_server(headers) else { return };
-        let offset = age.saturating_add_unsigned(server_time).saturating_sub_unsigned(unix_now());
+        let offset = age
+            .saturating_add_unsigned(server_time.as_secs())
+            .saturating_sub_unsigned(unix_now().as_secs());
         // A delayed response makes the clock appear slow, so the latest time is the most accurate.
         offsets
             .lock()

@@ -4,16 +4,17 @@
 use dynflare_config::{
     self as config, ConfigArguments, Diagnostic, Environment, MissingFile, SecretsToRead,
 };
+use dynflare_core::Timestamp;
 use dynflare_report::status::DaemonProblem;
 use std::fs::File;
 use std::path::Path;
 use std::time::UNIX_EPOCH;
 
-/// The problem for the status. `last_run` is in seconds since 1970-01-01 UTC.
+/// The problem for the status.
 pub(super) fn find(
     file: &Path,
     errors: &[Diagnostic],
-    last_run: Option<u64>,
+    last_run: Option<Timestamp>,
 ) -> Option<DaemonProblem> {
     // Opening a pipe would wait.
     if !file.is_file() || File::open(file).is_err() {
@@ -51,7 +52,7 @@ pub(super) fn find_missing_secret(
     file: &Path,
     environment: &Environment,
     arguments: &ConfigArguments,
-    last_run: Option<u64>,
+    last_run: Option<Timestamp>,
 ) -> Option<DaemonProblem> {
     if !file.is_file() {
         return None;
@@ -81,7 +82,8 @@ pub(super) fn find_missing_secret(
     Some(DaemonProblem { is_warning: true, ..problem })
 }
 
-/// When a file or a folder was last changed, in seconds since 1970-01-01 UTC.
-fn last_change(path: &Path) -> Option<u64> {
-    Some(path.metadata().ok()?.modified().ok()?.duration_since(UNIX_EPOCH).ok()?.as_secs())
+/// When a file or a folder was last changed.
+fn last_change(path: &Path) -> Option<Timestamp> {
+    let modified = path.metadata().ok()?.modified().ok()?;
+    Some(Timestamp::from_secs(modified.duration_since(UNIX_EPOCH).ok()?.as_secs()))
 }

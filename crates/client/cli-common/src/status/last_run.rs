@@ -3,6 +3,7 @@
 use crate::status::records_of;
 use dynflare_config::Settings;
 use dynflare_config::following::{FollowEffect, SavedFollowers};
+use dynflare_core::Timestamp;
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::state_file::{self, LoadedState, StateFileWarning};
 use dynflare_messages::record::RecordIdentity;
@@ -22,7 +23,7 @@ use std::path::{Path, PathBuf};
 #[derive(Default)]
 pub(super) struct LastRun {
     /// The time of the last run, if it is known.
-    pub(super) at: Option<u64>,
+    pub(super) at: Option<Timestamp>,
     pub(super) records: LastRunRecords,
     pub(super) problems: Vec<DaemonProblem>,
     pub(super) other_addresses: Vec<AddressNote>,

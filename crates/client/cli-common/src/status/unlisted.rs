@@ -2,6 +2,7 @@
 //! `update_unlisted`, Dynflare may have just updated it, or have failed to.
 
 use dynflare_config::RecordSelector;
+use dynflare_core::Timestamp;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_report::block::Block;
@@ -25,7 +26,7 @@ pub(super) struct UnlistedNames {
 struct UnlistedRecord {
     values: Vec<String>,
     /// When Dynflare has set these values. `None` if the record was left behind.
-    changed: Option<u64>,
+    changed: Option<Timestamp>,
 }
 
 impl UnlistedNames {
@@ -87,7 +88,7 @@ impl UnlistedNames {
         &self,
         listed: Vec<Block>,
         status: &DaemonStatus,
-        now: u64,
+        now: Timestamp,
     ) -> Vec<Block> {
         let mut blocks = self.blocks(now);
         if blocks.is_empty() || !status.records.is_empty() {
@@ -103,7 +104,7 @@ impl UnlistedNames {
     }
 
     /// One line for each record, and for each hostname that has failed.
-    fn blocks(&self, now: u64) -> Vec<Block> {
+    fn blocks(&self, now: Timestamp) -> Vec<Block> {
         let mut lines = Vec::new();
         for name in &self.failed {
             lines.push(format!("{name} is not listed, and could not follow your IP address"));

@@ -7,6 +7,7 @@ mod cron;
 
 pub use cron::{CronSchedule, ScheduleTimeZone};
 
+use dynflare_core::Timestamp;
 use dynflare_core::scheduler::{CalendarSchedule, LATE, RegularSchedule};
 use itertools::Itertools as _;
 use std::iter::successors;
@@ -43,17 +44,17 @@ impl Schedule {
         }
     }
 
-    /// The longest time between the ends of two regular rounds after `now`, in seconds since
-    /// 1970-01-01 UTC. `None` if there are none.
-    pub fn max_gap(&self, now: u64) -> Option<Duration> {
+    /// The longest time between the ends of two regular rounds after `now`. `None` if there are
+    /// none.
+    pub fn max_gap(&self, now: Timestamp) -> Option<Duration> {
         let gap = match self {
             // The scheduler's `JITTER`.
             Self::Every(interval) => *interval + *interval / 10,
             Self::Times(schedule) => {
                 let times = successors(schedule.next(now), |time| schedule.next(*time))
                     .take(MAX_COMPARED_TIMES);
-                let pairs = times.tuple_windows().take_while(|(time, _)| *time < now + YEAR);
-                Duration::from_secs(pairs.map(|(time, next)| next - time).max()?) + LATE
+                let pairs = times.tuple_windows().take_while(|(time, _)| *time < now.plus(YEAR));
+                Duration::from_secs(pairs.map(|(time, next)| next.since(time)).max()?) + LATE
             }
             Self::EventsOnly => return None,
         };

@@ -1,6 +1,7 @@
 //! Tests of `[discovery]`, from the configuration to the records of apps.
 
 use super::*;
+use dynflare_core::Timestamp;
 use dynflare_core::saved_state::SavedState;
 
 use dynflare_core::desired::apps::{AppNameList, PlatformAnswer, RequestedName};
@@ -246,9 +247,14 @@ fn only_names_that_apps_can_request_are_remembered() {
     let mut names = AppNames::default();
     let all =
         ["web.example.org", "configured.example.org", "stopped.example.org", "web.example.net"];
-    names.note_answer(platform, &list(&all), 0, grace);
-    names.note_answer("docker http://127.0.0.1:23750", &list(&["other.example.org"]), 0, grace);
-    names.note_answer(platform, &list(&[all[0], all[1], all[3]]), 60, grace);
+    names.note_answer(platform, &list(&all), Timestamp::EPOCH, grace);
+    names.note_answer(
+        "docker http://127.0.0.1:23750",
+        &list(&["other.example.org"]),
+        Timestamp::EPOCH,
+        grace,
+    );
+    names.note_answer(platform, &list(&[all[0], all[1], all[3]]), Timestamp::from_secs(60), grace);
     let configured = "records = [\"configured.example.org\", \"stopped.example.org\"]\n";
     let retained = |file: &str| -> Vec<String> {
         let mut names = names.clone();

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::settings::calendar::Schedule;
+use dynflare_core::Timestamp;
 
 fn schedule(line: &str) -> Schedule {
     good(from_file(&format!("version = 1\n{line}\n"))).0.schedule.value
@@ -31,8 +32,11 @@ fn reads_a_cron_expression_in_its_time_zone_and_shows_it_as_written() {
         panic!("{:?}", settings.schedule)
     };
     // 2026-01-01 00:00 UTC, and 02:30 UTC.
-    let next = dynflare_core::scheduler::CalendarSchedule::next(times.as_ref(), 1_767_225_600);
-    assert_eq!(next, Some(1_767_225_600 + 9_000));
+    let next = dynflare_core::scheduler::CalendarSchedule::next(
+        times.as_ref(),
+        Timestamp::from_secs(1_767_225_600),
+    );
+    assert_eq!(next, Some(Timestamp::from_secs(1_767_225_600 + 9_000)));
     let rows: Vec<_> =
         settings.effective().iter().map(|row| format!("{} = {}", row.name, row.value)).collect();
     assert!(rows.contains(&"schedule = 30 2 * * *".to_owned()), "{rows:?}");

@@ -1,6 +1,7 @@
 //! Describes a platform that does not answer. Its apps may request any names, so this is a failure.
 
 use dynflare_config::{Installation, InstallationKind, PlatformSettings};
+use dynflare_core::Timestamp;
 use dynflare_core::failure::problem::{ProblemAge, ProblemEnd, ProblemKey, ProblemText};
 use dynflare_core::saved_state::SavedState;
 use dynflare_messages::shell::without_commands;
@@ -38,7 +39,7 @@ pub(crate) fn silent_platform(platform: &PlatformSettings, reason: &str) -> Daem
 pub(crate) fn note_silent_platforms(
     silent: &[DaemonProblem],
     state: &mut SavedState,
-    now: u64,
+    now: Timestamp,
 ) -> Option<ProblemAge> {
     let Some(first) = silent.first() else {
         state.problems.end(&ProblemKey::Discovery, ProblemEnd::Resolved, now);

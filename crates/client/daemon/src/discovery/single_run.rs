@@ -5,6 +5,7 @@ use crate::discovery::{
     silent_platform,
 };
 use dynflare_config::{DiscoverySettings, Settings};
+use dynflare_core::Timestamp;
 use dynflare_core::desired::apps::AppNeed;
 use dynflare_core::failure::problem::ProblemKey;
 use dynflare_core::saved_state::SavedState;
@@ -29,7 +30,7 @@ pub struct AppProblems {
 impl AppProblems {
     /// Saves whether the search of an update has failed. The history gets that after as many runs as
     /// a failing record needs for its alarm.
-    pub fn save(&self, settings: &Settings, state: &mut SavedState, now: u64) {
+    pub fn save(&self, settings: &Settings, state: &mut SavedState, now: Timestamp) {
         // Another job with the same state directory may have discovery.
         if settings.discovery.is_none() {
             return;
@@ -48,7 +49,7 @@ pub async fn find_apps(
     settings: &mut Settings,
     network: &Network,
     state: &mut SavedState,
-    now: u64,
+    now: Timestamp,
 ) -> AppProblems {
     let Some(discovery) = settings.discovery.clone() else { return AppProblems::default() };
     let cleaner = settings.cleaner();

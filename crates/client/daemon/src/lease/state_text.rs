@@ -41,6 +41,7 @@ pub(super) fn decode(text: &str) -> Result<SavedState, StateFileParseError> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use dynflare_core::Timestamp;
     use dynflare_core::name::DomainName;
     use dynflare_core::plan::KnownValues;
     use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
@@ -59,7 +60,7 @@ mod tests {
             state.note_known(
                 &key,
                 &KnownValues::new(address.clone(), address),
-                1_700_000_000 + number,
+                Timestamp::from_secs(1_700_000_000 + number),
             );
         }
         state

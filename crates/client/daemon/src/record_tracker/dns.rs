@@ -1,6 +1,7 @@
 //! Saves what DNS has shown about a record, and creates the events for its news.
 
 use crate::record_tracker::{RecordTracker, has_notified_incident};
+use dynflare_core::Timestamp;
 use dynflare_core::plan::PlanNote;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::saved_state::dns_finding::{DnsFinding, DnsObstacle};
@@ -13,7 +14,7 @@ use dynflare_report::words;
 
 impl RecordTracker {
     /// Since when visitors have got other values than the provider has, if that is an error.
-    pub(crate) fn dns_error_since(&self) -> Option<u64> {
+    pub(crate) fn dns_error_since(&self) -> Option<Timestamp> {
         self.dns.error().map(|error| error.since)
     }
 
@@ -22,7 +23,7 @@ impl RecordTracker {
         &mut self,
         event: &RecordEvent,
         state: &mut SavedState,
-        now: u64,
+        now: Timestamp,
         cleaner: &Cleaner,
     ) -> Option<HistoryEvent> {
         let key = event.account_rrset_key();

@@ -37,6 +37,7 @@ fn is_conclusive(event: &RecordEvent, values: &[String]) -> bool {
 mod tests {
     use super::*;
     use crate::record_tracker::tests::unchanged;
+    use dynflare_core::Timestamp;
     use dynflare_core::address::Family;
     use dynflare_core::failure::incident::impact::{FailureImpact, ImpactTracker};
     use dynflare_core::failure::incident::{Incident, Incidents};
@@ -59,11 +60,11 @@ mod tests {
         RecordEvent { desired: None, outcome: RecordOutcome::NotAgreed(Family::V4), ..unchanged() }
     }
 
-    fn wrong(since: u64, or_earlier: bool) -> FailureImpact {
+    fn wrong(since: Timestamp, or_earlier: bool) -> FailureImpact {
         FailureImpact::WrongAddress { since, or_earlier }
     }
 
-    fn note(tracker: &mut ImpactTracker, event: &RecordEvent, known: &str, now: u64) {
+    fn note(tracker: &mut ImpactTracker, event: &RecordEvent, known: &str, now: Timestamp) {
         let known: Vec<_> = known.split_whitespace().map(str::to_owned).collect();
         tracker.note(verdict(event, (!known.is_empty()).then_some(&known)), now);
     }
@@ -75,34 +76,38 @@ mod tests {
         let mut tracker = ImpactTracker::default();
         for (now, event, known, expected) in [
             (1, &denied, "", FailureImpact::Unknown),
-            (2, &denied, OLD, wrong(2, true)),
+            (2, &denied, OLD, wrong(Timestamp::from_secs(2), true)),
             (3, &denied, CURRENT, FailureImpact::RightAddress),
-            (4, &denied, OLD, wrong(4, false)),
+            (4, &denied, OLD, wrong(Timestamp::from_secs(4), false)),
             (5, &offline(), OLD, FailureImpact::Unknown),
-            (6, &denied, OLD, wrong(4, false)),
+            (6, &denied, OLD, wrong(Timestamp::from_secs(4), false)),
             (7, &unclear(), OLD, FailureImpact::Unknown),
             (8, &denied, "203.0.113.5 203.0.113.7", FailureImpact::Unknown),
             (9, &failed(FaultClass::NoSuchZone), CURRENT, FailureImpact::Unknown),
             (10, &failed(FaultClass::NoSuchZone), OLD, FailureImpact::Unknown),
         ] {
-            note(&mut tracker, event, known, now);
+            note(&mut tracker, event, known, Timestamp::from_secs(now));
             assert_eq!(tracker.impact(), expected, "at {now}");
         }
 
-        note(&mut tracker, &denied, CURRENT, 11);
-        tracker.note_new_address(12);
-        assert_eq!(tracker.impact(), wrong(12, false), "also without a check of the record");
-        assert_eq!(tracker.first_outdated(), Some(2));
+        note(&mut tracker, &denied, CURRENT, Timestamp::from_secs(11));
+        tracker.note_new_address(Timestamp::from_secs(12));
+        assert_eq!(
+            tracker.impact(),
+            wrong(Timestamp::from_secs(12), false),
+            "also without a check of the record"
+        );
+        assert_eq!(tracker.first_outdated(), Some(Timestamp::from_secs(2)));
     }
 
     #[test]
     fn an_unclear_write_makes_a_record_outdated_but_being_offline_does_not() {
         for (event, first_outdated) in [(unclear(), Some(1)), (offline(), None)] {
             let mut tracker = ImpactTracker::default();
-            note(&mut tracker, &event, OLD, 1);
+            note(&mut tracker, &event, OLD, Timestamp::from_secs(1));
 
             assert_eq!(tracker.impact(), FailureImpact::Unknown);
-            assert_eq!(tracker.first_outdated(), first_outdated);
+            assert_eq!(tracker.first_outdated(), first_outdated.map(Timestamp::from_secs));
         }
     }
 
@@ -112,22 +117,31 @@ mod tests {
 
         let key = denied.account_rrset_key();
         let mut saved = Incidents::default();
-        saved.note(&key, Incident::begin(1), "refused", 1);
+        saved.note(
+            &key,
+            Incident::begin(Timestamp::from_secs(1)),
+            "refused",
+            Timestamp::from_secs(1),
+        );
         for (now, event, known, expected, first_outdated) in [
             (1, &denied, CURRENT, FailureImpact::RightAddress, None),
             (2, &offline(), CURRENT, FailureImpact::Unknown, None),
-            (3, &denied, OLD, wrong(3, true), Some(3)),
-            (4, &offline(), OLD, wrong(3, true), Some(3)),
+            (3, &denied, OLD, wrong(Timestamp::from_secs(3), true), Some(3)),
+            (4, &offline(), OLD, wrong(Timestamp::from_secs(3), true), Some(3)),
             (5, &unclear(), OLD, FailureImpact::Unknown, Some(3)),
-            (6, &denied, OLD, wrong(3, true), Some(3)),
+            (6, &denied, OLD, wrong(Timestamp::from_secs(3), true), Some(3)),
         ] {
             let mut tracker = ImpactTracker::default();
             tracker.resume(saved.of(&key));
-            note(&mut tracker, event, known, now);
+            note(&mut tracker, event, known, Timestamp::from_secs(now));
             saved.note_values(&key, &tracker, Some(tracker.impact()));
 
             assert_eq!(saved.of(&key).and_then(|entry| entry.impact), Some(expected), "at {now}");
-            assert_eq!(tracker.first_outdated(), first_outdated, "at {now}");
+            assert_eq!(
+                tracker.first_outdated(),
+                first_outdated.map(Timestamp::from_secs),
+                "at {now}"
+            );
         }
     }
 }

@@ -5,6 +5,7 @@
 //! address returns, the record needs no change, so nothing else would tell the user.
 
 use crate::record_tracker::{RecordTracker, has_notified_incident};
+use dynflare_core::Timestamp;
 use dynflare_core::saved_state::SavedState;
 use dynflare_messages::clean::Cleaner;
 use dynflare_report::cause::absence_reason;
@@ -22,7 +23,7 @@ impl RecordTracker {
         event: &RecordEvent,
         has_other_news: bool,
         state: &mut SavedState,
-        now: u64,
+        now: Timestamp,
         cleaner: &Cleaner,
     ) -> Option<HistoryEvent> {
         let key = event.account_rrset_key();

@@ -1,6 +1,7 @@
 //! The status of a record after a series of results.
 
 use super::*;
+use dynflare_core::Timestamp;
 use dynflare_core::decision::dns_rule::{DnsFacts, DnsObservation, DnsProvider};
 use dynflare_core::desired::{OwnerMark, RecordTemplate};
 use dynflare_core::fault::Fault;
@@ -24,16 +25,16 @@ pub(crate) fn unchanged() -> RecordEvent {
 
 /// The event of an unchanged record at Cloudflare after these looks.
 pub(crate) fn after_looks(state: &SavedState, looks: &[DnsAnswers]) -> RecordEvent {
-    after_looks_at(1_000, state, looks)
+    after_looks_at(Timestamp::from_secs(1_000), state, looks)
 }
 
 /// The same while the provider still has time to publish the record.
 pub(crate) fn just_after_update(state: &SavedState, looks: &[DnsAnswers]) -> RecordEvent {
-    after_looks_at(1, state, looks)
+    after_looks_at(Timestamp::from_secs(1), state, looks)
 }
 
 /// `now` is the number of seconds since the update.
-fn after_looks_at(now: u64, state: &SavedState, looks: &[DnsAnswers]) -> RecordEvent {
+fn after_looks_at(now: Timestamp, state: &SavedState, looks: &[DnsAnswers]) -> RecordEvent {
     let event = unchanged();
     let facts = DnsFacts {
         values: &["203.0.113.7".to_owned()],
@@ -42,7 +43,7 @@ fn after_looks_at(now: u64, state: &SavedState, looks: &[DnsAnswers]) -> RecordE
         has_routing_lines: false,
         has_working_ipv4: false,
         publication_time: None,
-        written: Some(0),
+        written: Some(Timestamp::EPOCH),
         now,
     };
 
@@ -71,9 +72,11 @@ fn note(
     state: &mut SavedState,
     event: &RecordEvent,
 ) -> Option<HistoryEventDetails> {
-    tracker.note_outcome(event, 100, &Cleaner::default());
-    tracker.note_details(event, state, 100, &Cleaner::default());
-    tracker.note_dns(event, state, 100, &Cleaner::default()).map(|event| event.details)
+    tracker.note_outcome(event, Timestamp::from_secs(100), &Cleaner::default());
+    tracker.note_details(event, state, Timestamp::from_secs(100), &Cleaner::default());
+    tracker
+        .note_dns(event, state, Timestamp::from_secs(100), &Cleaner::default())
+        .map(|event| event.details)
 }
 
 #[test]
@@ -104,8 +107,11 @@ fn a_difference_is_notified_once_and_lasts_until_a_server_is_right() {
     ));
     assert_eq!(run(&partly_wrong), (RecordCondition::AwaitsDns, true, 1, None));
 
-    let recovery =
-        HistoryEventDetails::Recovered { since: 1_000, skipped: false, left_alone: false };
+    let recovery = HistoryEventDetails::Recovered {
+        since: Timestamp::from_secs(1_000),
+        skipped: false,
+        left_alone: false,
+    };
     assert_eq!(
         run(&answers(&["203.0.113.7"])),
         (RecordCondition::UpToDate, true, 0, Some(recovery))
@@ -124,8 +130,15 @@ fn an_incident_that_ends_with_the_address_is_no_success() {
         let mut tracker = RecordTracker::default();
         tracker.status.state = state;
 
-        let expected = HistoryEventDetails::Recovered { since: 5, skipped, left_alone: false };
-        assert_eq!(tracker.recovery_event(9, 5).details, expected);
+        let expected = HistoryEventDetails::Recovered {
+            since: Timestamp::from_secs(5),
+            skipped,
+            left_alone: false,
+        };
+        assert_eq!(
+            tracker.recovery_event(Timestamp::from_secs(9), Timestamp::from_secs(5)).details,
+            expected
+        );
     }
 }
 
@@ -167,11 +180,15 @@ fn a_failure_ends_the_health_after_five_minutes_only_if_the_record_has_an_old_ad
 
     for (published, healthy_until) in [("203.0.113.7", None), ("203.0.113.6", Some(400))] {
         let mut state = SavedState::default();
-        state.note_published(&failure.account_rrset_key(), &[published.to_owned()], 0);
+        state.note_published(
+            &failure.account_rrset_key(),
+            &[published.to_owned()],
+            Timestamp::EPOCH,
+        );
         let mut tracker = RecordTracker::default();
 
         note(&mut tracker, &mut state, &failure);
-        assert_eq!(tracker.healthy_until(), healthy_until);
+        assert_eq!(tracker.healthy_until(), healthy_until.map(Timestamp::from_secs));
         assert_eq!(tracker.delays_address, healthy_until.is_some());
         note(&mut tracker, &mut state, &unchanged());
         assert_eq!(tracker.healthy_until(), None);
@@ -186,7 +203,7 @@ fn a_warning_is_shown_again_once_a_slow_provider_has_answered() {
     state.details_mut(&event.account_rrset_key()).warnings = vec![warning.clone()];
 
     let mut tracker = RecordTracker::default();
-    tracker.status.unanswered = Some(90);
+    tracker.status.unanswered = Some(Timestamp::from_secs(90));
     note(&mut tracker, &mut state, &event);
     assert_eq!(tracker.complete_status().warnings, [warning]);
 }

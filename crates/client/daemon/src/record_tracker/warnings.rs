@@ -1,5 +1,6 @@
 //! Saves the warnings about a record, so that each one is only reported once.
 
+use dynflare_core::Timestamp;
 use dynflare_core::saved_state::{RecordWarning, SavedState};
 use dynflare_messages::clean::Cleaner;
 use dynflare_report::event::{RecordEvent, RecordOutcome};
@@ -9,7 +10,7 @@ use dynflare_report::warning::{correction_warning, warnings};
 pub(super) fn note_warnings(
     event: &RecordEvent,
     state: &mut SavedState,
-    now: u64,
+    now: Timestamp,
     cleaner: &Cleaner,
 ) -> Vec<RecordWarning> {
     let knows_differences = match event.outcome {

@@ -3,6 +3,7 @@
 
 use crate::recorder::Recorder;
 use crate::recorder::problems::note_report;
+use dynflare_core::Timestamp;
 use dynflare_core::failure::incident::{Incident, IncidentEntry, Incidents, SentNotification};
 use dynflare_core::failure::problem::ProblemKey;
 use dynflare_core::record::{AccountRrSetKey, RecordType};
@@ -105,7 +106,7 @@ impl Recorder {
         &self,
         notifications: &[&IncidentNotification],
         incidents: &mut Incidents,
-        now: u64,
+        now: Timestamp,
     ) -> Vec<IncidentNotification> {
         let alarmed: BTreeSet<usize> =
             notifications.iter().copied().filter_map(alarmed_record).collect();
@@ -161,7 +162,7 @@ impl Recorder {
         &self,
         record: usize,
         incident: Incident,
-        now: u64,
+        now: Timestamp,
     ) -> Option<IncidentNotification> {
         let tracker = &self.records[record];
         let status = tracker.complete_status();

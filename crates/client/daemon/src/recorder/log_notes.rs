@@ -3,6 +3,7 @@
 //! notification.
 
 use crate::recorder::Recorder;
+use dynflare_core::Timestamp;
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::record_problem::{ListLength, list_records};
 use dynflare_report::status::text::{result_text, state_text};
@@ -32,7 +33,7 @@ impl Recorder {
     pub(crate) fn take_problem_ends(
         &mut self,
         incidents: &[HistoryEvent],
-        now: u64,
+        now: Timestamp,
     ) -> Vec<String> {
         let notified: BTreeSet<_> = incidents.iter().flat_map(HistoryEvent::records).collect();
 
@@ -45,7 +46,7 @@ impl Recorder {
                 continue;
             }
 
-            let duration = format_rounded_duration(now.saturating_sub(since));
+            let duration = format_rounded_duration(now.since(since));
             let text = match state_text(&status, now) {
                 None => format!("up to date again after {duration}"),
                 Some(state) => format!("the problem has ended after {duration} (now: {state})"),

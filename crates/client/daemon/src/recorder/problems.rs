@@ -1,6 +1,7 @@
 //! Saves the problems that each result shows, and decides which of them the history gets.
 
 use crate::recorder::Recorder;
+use dynflare_core::Timestamp;
 use dynflare_core::address::Family;
 use dynflare_core::failure::incident::SentNotification;
 use dynflare_core::failure::problem::{ProblemAge, ProblemEnd, ProblemKey, ProblemStage};
@@ -18,13 +19,17 @@ use dynflare_report::status::{ProblemStatus, RecordCondition};
 /// A failure that an earlier version has reported, without saving a problem.
 #[derive(Clone, Copy)]
 pub(super) struct EarlierFailure {
-    since: u64,
+    since: Timestamp,
     outdated_seconds: u64,
 }
 
 impl EarlierFailure {
     /// Call this before the record's result is noted.
-    pub(super) fn find(record: &AccountRrSetKey, state: &SavedState, now: u64) -> Option<Self> {
+    pub(super) fn find(
+        record: &AccountRrSetKey,
+        state: &SavedState,
+        now: Timestamp,
+    ) -> Option<Self> {
         if state.problems.of_record(record).next().is_some() {
             return None;
         }
@@ -47,7 +52,7 @@ impl Recorder {
         event: &RecordEvent,
         earlier: Option<EarlierFailure>,
         state: &mut SavedState,
-        now: u64,
+        now: Timestamp,
         cleaner: &Cleaner,
     ) {
         let record = event.account_rrset_key();
@@ -81,7 +86,7 @@ impl Recorder {
         index: usize,
         record: &AccountRrSetKey,
         state: &mut SavedState,
-        now: u64,
+        now: Timestamp,
     ) {
         let key = ProblemKey::WrongDns;
         let Some(since) = self.records[index].dns_error_since() else {
@@ -110,7 +115,7 @@ impl Recorder {
         cause: &ResultCause,
         attempt: AttemptOutcome,
         state: &mut SavedState,
-        now: u64,
+        now: Timestamp,
     ) {
         let age = self.join_saved(record, &cause.key, &cause.explanation, state, now);
 
@@ -133,7 +138,7 @@ impl Recorder {
         key: &ProblemKey,
         explanation: &Explanation,
         state: &mut SavedState,
-        now: u64,
+        now: Timestamp,
     ) -> ProblemAge {
         let is_checked = |other: &AccountRrSetKey| self.positions.contains_key(other);
         let abandoned = state.problems.take_abandoned(key, is_checked, now);
@@ -147,7 +152,7 @@ impl Recorder {
     pub(super) fn settle_problems(
         &mut self,
         state: &mut SavedState,
-        now: u64,
+        now: Timestamp,
     ) -> Vec<HistoryEvent> {
         self.leave_ended_outages(state, now);
         self.date_outages_by_silence(state);
@@ -160,7 +165,7 @@ impl Recorder {
 
     /// A record that has lost its IPv6 address in an outage is not checked again when IPv4 returns.
     /// It must not keep the outage open until the next regular check.
-    fn leave_ended_outages(&mut self, state: &mut SavedState, now: u64) {
+    fn leave_ended_outages(&mut self, state: &mut SavedState, now: Timestamp) {
         for (record, &index) in &self.positions {
             let is_over = |key: &ProblemKey| match key {
                 ProblemKey::Connection { uplink } => !self.lines.has_outage(uplink.as_deref()),
@@ -212,7 +217,7 @@ fn leave_ended_problems(
     event: &RecordEvent,
     causes: &ResultCauses,
     state: &mut SavedState,
-    now: u64,
+    now: Timestamp,
 ) {
     let record = event.account_rrset_key();
     let is_in_outage =

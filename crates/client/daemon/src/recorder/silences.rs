@@ -4,6 +4,7 @@
 //! of the silence meanwhile. No check is started for it, because a nightly reconnect of three
 //! minutes would then cause alarms.
 
+use dynflare_core::Timestamp;
 use dynflare_core::scheduler::DetectionPath;
 use std::collections::BTreeMap;
 
@@ -15,13 +16,13 @@ pub(crate) struct Silences(BTreeMap<DetectionPath, Silence>);
 
 #[derive(Debug)]
 struct Silence {
-    /// When the first question was sent, in seconds since 1970-01-01 UTC.
-    since: u64,
+    /// When the first question was sent.
+    since: Timestamp,
     questions: u32,
 }
 
 impl Silences {
-    pub(super) fn note_question(&mut self, path: DetectionPath, asked: u64) {
+    pub(super) fn note_question(&mut self, path: DetectionPath, asked: Timestamp) {
         let silence = self.0.entry(path).or_insert(Silence { since: asked, questions: 0 });
         silence.questions = silence.questions.saturating_add(1);
     }
@@ -31,12 +32,12 @@ impl Silences {
     }
 
     /// `keep` gets the start of each silence.
-    pub(crate) fn retain(&mut self, mut keep: impl FnMut(&DetectionPath, u64) -> bool) {
+    pub(crate) fn retain(&mut self, mut keep: impl FnMut(&DetectionPath, Timestamp) -> bool) {
         self.0.retain(|path, silence| keep(path, silence.since));
     }
 
     /// The start of a silence that the status shows.
-    pub(super) fn shown_since(&self, path: &DetectionPath) -> Option<u64> {
+    pub(super) fn shown_since(&self, path: &DetectionPath) -> Option<Timestamp> {
         let silence = self.0.get(path)?;
         (silence.questions >= MIN_QUESTIONS).then_some(silence.since)
     }

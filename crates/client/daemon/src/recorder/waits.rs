@@ -4,6 +4,7 @@
 use crate::clock::DaemonClock;
 use crate::recorder::Recorder;
 use crate::translate;
+use dynflare_core::Timestamp;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::scheduler::{AttemptOutcome, CurrentTime, RoundCause, WaitOutcome};
 use dynflare_report::event::RecordEvent;
@@ -15,7 +16,7 @@ impl Recorder {
         &mut self,
         index: usize,
         event: &mut RecordEvent,
-        now: u64,
+        now: Timestamp,
     ) -> AttemptOutcome {
         let mut wait = translate::wait_outcome(event);
 
@@ -48,9 +49,8 @@ impl Recorder {
         }
     }
 
-    /// When the next request for a failing record is sent, in seconds since 1970-01-01 UTC. `None`
-    /// if it waits for the user.
-    pub(crate) fn next_try(&self, index: usize, now: CurrentTime) -> Option<u64> {
+    /// When the next request for a failing record is sent. `None` if it waits for the user.
+    pub(crate) fn next_try(&self, index: usize, now: CurrentTime) -> Option<Timestamp> {
         if self.records[index].status.waits_for_user {
             return None;
         }

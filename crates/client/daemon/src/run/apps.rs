@@ -4,6 +4,7 @@ use crate::run::Daemon;
 use crate::trigger::{AppReport, TriggerKind};
 use crate::{discovery, translate};
 use dynflare_config::{PlatformSettings, Settings};
+use dynflare_core::Timestamp;
 use dynflare_core::desired::apps::AppRequest;
 use dynflare_core::name::DomainName;
 use dynflare_core::saved_state::SavedState;
@@ -14,8 +15,8 @@ use dynflare_round_setup::RoundSetup;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// The last answer of each platform, with its time in seconds since 1970-01-01 UTC.
-pub(super) type AppReports = BTreeMap<TriggerKind, (u64, Arc<AppReport>)>;
+/// The last answer of each platform, with its time.
+pub(super) type AppReports = BTreeMap<TriggerKind, (Timestamp, Arc<AppReport>)>;
 
 /// Adds the records of the apps that an earlier process has noted. Their addresses stay up to date
 /// until the platforms answer.
@@ -179,7 +180,8 @@ mod tests {
             for minute in minutes {
                 let group = AppGroup { part: String::new(), apps: apps.to_vec() };
                 let listing = AppListing { groups: vec![group], ..AppListing::default() };
-                let listings = [("docker http://192.0.2.1", &listing, minute * 60)];
+                let listings =
+                    [("docker http://192.0.2.1", &listing, Timestamp::from_secs(minute * 60))];
                 let stops = discovery::note_listings(&settings, state, &listings).stops;
                 assert_eq!(
                     stops.len(),
@@ -190,7 +192,11 @@ mod tests {
         };
         note(&mut state, &[web], 0..1);
         // Otherwise, there is nothing to delete.
-        state.note_published(&address_record("web.example.org"), &["203.0.113.7".to_owned()], 0);
+        state.note_published(
+            &address_record("web.example.org"),
+            &["203.0.113.7".to_owned()],
+            Timestamp::EPOCH,
+        );
         note(&mut state, &[], 1..30);
         let requests = |state: &SavedState| state.apps.requests(600);
         assert_eq!(
@@ -228,7 +234,7 @@ mod tests {
         let record = address_record("web.example.org");
         let removed = vec!["203.0.113.7".to_owned()];
         let effect = PlanEffect { key: record.key.clone(), added: vec![], removed, deletions: 1 };
-        state.note_change(&record, &effect, 900);
+        state.note_change(&record, &effect, Timestamp::from_secs(900));
 
         // A platform answers while the round is still busy with other records.
         state.forget_ended_apps(600);

@@ -2,6 +2,7 @@
 //! show that.
 
 use crate::run::{BackgroundOutcome, Daemon};
+use dynflare_core::Timestamp;
 use dynflare_provider::CredentialPermissions;
 use dynflare_report::credential_text::{
     CredentialWarning, expiry_warning, expiry_warning_start, read_only_warning,
@@ -25,7 +26,7 @@ impl Daemon {
         if now < *due {
             return;
         }
-        *due = now + INTERVAL;
+        *due = now.plus(INTERVAL);
 
         let answer = self.dependencies.actions.read_permissions(adapter.clone());
         self.background.spawn(async move {
@@ -54,7 +55,7 @@ impl Daemon {
             records().filter_map(|record| record.name().longest_zone(visible()).cloned()).collect();
         let now = self.clock.now().wall;
         let warnings = [expiry_warning(permissions, now), read_only_warning(permissions, &zones)];
-        let warning_start = expiry_warning_start(permissions).unwrap_or(u64::MAX);
+        let warning_start = expiry_warning_start(permissions).unwrap_or(Timestamp::MAX);
 
         // A failed request does not show that a problem has ended.
         if permissions.validity.is_ok() && warnings.iter().all(Option::is_none) {
@@ -64,7 +65,7 @@ impl Daemon {
 
         for CredentialWarning { cause, hint } in warnings.into_iter().flatten() {
             // The cause contains the remaining time. The date tells credentials apart.
-            let notice = format!("{account} {warning_start}: {hint}");
+            let notice = format!("{account} {}: {hint}", warning_start.as_secs());
             let is_new = self.state.lock().notices.note_shown(&notice, now);
             self.save_state_if_changed();
 
@@ -81,7 +82,7 @@ impl Daemon {
     /// A new configuration may contain other credentials, so they are checked again, at most a day
     /// later.
     pub(super) fn doubt_credentials(&mut self) {
-        let latest = self.clock.now().wall + INTERVAL;
+        let latest = self.clock.now().wall.plus(INTERVAL);
         for due in self.credential_checks.values_mut() {
             *due = latest.min(*due);
         }

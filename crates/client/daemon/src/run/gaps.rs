@@ -2,6 +2,7 @@
 
 use crate::run::Daemon;
 use crate::sign_of_life::INTERVAL;
+use dynflare_core::Timestamp;
 use dynflare_engine::state_file;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use tokio::time::Instant;
@@ -30,7 +31,7 @@ impl Daemon {
 
     /// The problems that were open get an entry until the gap. Their incidents continue, so that
     /// no alarm is repeated.
-    fn report_gap(&mut self, start: u64, now: u64) {
+    fn report_gap(&mut self, start: Timestamp, now: Timestamp) {
         let parts = self.state.lock().problems.split_at_gap(start, now);
         self.recorder.silences.retain(|_, _| false);
 

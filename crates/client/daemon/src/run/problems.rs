@@ -5,6 +5,7 @@ use crate::discovery::{note_silent_platforms, quote_labels, silent_platform};
 use crate::run::{BackgroundOutcome, Daemon};
 use crate::trigger::TriggerKind;
 use dynflare_config::Installation;
+use dynflare_core::Timestamp;
 use dynflare_core::failure::problem::ProblemKey;
 use dynflare_net::text::quantity::pluralize;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, ProblemEnd};
@@ -18,8 +19,7 @@ const NOTIFICATION_DELAY: Duration = Duration::from_secs(30);
 /// The time in which a platform does not answer.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct PlatformOutage {
-    /// In seconds since 1970-01-01 UTC.
-    since: u64,
+    since: Timestamp,
     is_reported: bool,
 }
 
@@ -108,7 +108,7 @@ impl Daemon {
     }
 
     /// The saved problem outlasts a restart, until each platform has answered.
-    fn save_platform_problem(&self, silent: &[DaemonProblem], now: u64) {
+    fn save_platform_problem(&self, silent: &[DaemonProblem], now: Timestamp) {
         let is_open = self.state.lock().problems.get(&ProblemKey::Discovery).is_some();
         if silent.is_empty() && (!is_open || !self.has_asked_platforms()) {
             return;
@@ -129,7 +129,7 @@ impl Daemon {
     }
 
     /// Writes the problems that are over to the history, and then saves the state.
-    pub(super) fn publish_ended_problems(&self, now: u64) {
+    pub(super) fn publish_ended_problems(&self, now: Timestamp) {
         let events = problem_ends::take_events(&mut self.state.lock(), now);
         self.publish_events(&events);
         self.save_state_if_changed();
@@ -145,7 +145,7 @@ impl Daemon {
     }
 
     /// Notifies the user if the outage that began at this time has not ended.
-    pub(super) fn report_platform_outage(&mut self, since: u64) {
+    pub(super) fn report_platform_outage(&mut self, since: Timestamp) {
         let outage = self
             .platform_outage
             .as_mut()

@@ -2,6 +2,7 @@
 
 use crate::recorder::RecordNews;
 use crate::run::Daemon;
+use dynflare_core::Timestamp;
 use dynflare_core::scheduler::lease::LeaseRole;
 use dynflare_core::scheduler::{AttemptOutcome, DaemonEvent, Scheduler};
 use dynflare_report::address_notes;
@@ -58,7 +59,7 @@ impl Daemon {
         &mut self,
         record: usize,
         event: &mut RecordEvent,
-        now: u64,
+        now: Timestamp,
     ) -> AttemptOutcome {
         self.check_writer(event);
         self.recorder.lines.add_evidence(event);
@@ -72,7 +73,7 @@ impl Daemon {
         record: usize,
         event: RecordEvent,
         outcome: AttemptOutcome,
-        now: u64,
+        now: Timestamp,
     ) -> Vec<HistoryEvent> {
         if matches!(event.outcome, RecordOutcome::Unchanged(_) | RecordOutcome::Changed(..)) {
             self.check_credential(record);
@@ -131,7 +132,7 @@ impl Daemon {
     }
 
     /// Ends the problems of the records that were paused or removed.
-    pub(super) fn end_abandoned_problems(&self, now: u64) {
+    pub(super) fn end_abandoned_problems(&self, now: Timestamp) {
         if self.role() != LeaseRole::Writer {
             return;
         }
@@ -150,7 +151,7 @@ impl Daemon {
         for (record, mut log_event) in std::mem::take(&mut self.unreported) {
             if let LogEvent::Record(event) | LogEvent::RepeatedProblem(event) = &mut log_event {
                 let next = self.recorder.next_try(record, now);
-                event.retry.next_try = next.map(|at| at.saturating_sub(now.wall).max(1));
+                event.retry.next_try = next.map(|at| at.since(now.wall).max(1));
             }
             log_events.push(log_event);
         }

@@ -53,7 +53,7 @@ impl Daemon {
         }
 
         let now = self.clock.now();
-        Some(self.clock.instant_of(now.at + Duration::from_secs(at.saturating_sub(now.wall))))
+        Some(self.clock.instant_of(now.at + Duration::from_secs(at.since(now.wall))))
     }
 
     /// Whether each platform has answered or failed.

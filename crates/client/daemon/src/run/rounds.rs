@@ -3,6 +3,7 @@
 use crate::record_tracker::SavedWrite;
 use crate::run::{Daemon, RoundTask};
 use crate::translate;
+use dynflare_core::Timestamp;
 use dynflare_core::pacing::millis;
 use dynflare_core::scheduler::lease::LeaseRole;
 use dynflare_core::scheduler::{AttemptOutcome, CurrentTime, ReadPolicy, RoundCause, RoundReport};
@@ -129,7 +130,7 @@ impl Daemon {
     }
 
     /// Stores the detected addresses, and returns a report that only has those.
-    fn store_detections(&mut self, round: &RoundOutcome, now: u64) -> RoundReport {
+    fn store_detections(&mut self, round: &RoundOutcome, now: Timestamp) -> RoundReport {
         if self.role() == LeaseRole::Writer {
             let RoundOutcome { started, detections, records, .. } = round;
             let check = CheckResults { started: *started, detections, records };
@@ -156,7 +157,7 @@ impl Daemon {
         &mut self,
         endings: &mut BTreeMap<usize, AttemptOutcome>,
         records: &[usize],
-        now: u64,
+        now: Timestamp,
     ) {
         for &record in records {
             if let Entry::Vacant(ending) = endings.entry(record) {
@@ -171,7 +172,7 @@ impl Daemon {
         &mut self,
         round: &RoundTask,
         endings: &BTreeMap<usize, AttemptOutcome>,
-        now: u64,
+        now: Timestamp,
     ) {
         let took_ms = millis(round.started.elapsed());
         let cause = round.cause.as_str().to_owned();

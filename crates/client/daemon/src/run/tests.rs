@@ -7,6 +7,7 @@ use crate::{
     Replica, RoundEvent,
 };
 use dynflare_config::{self as config, ConfigArguments, Environment, SecretsToRead, Settings};
+use dynflare_core::Timestamp;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
@@ -129,7 +130,7 @@ fn dependencies(
         service: ServiceManager::default(),
         replica: None,
         state: StateHandle::new(saved_state, file),
-        wall_clock: || 1_800_000_000,
+        wall_clock: || Timestamp::from_secs(1_800_000_000),
         seed: 1,
     }
 }
@@ -155,7 +156,11 @@ fn key(name: &str) -> AccountRrSetKey {
 /// Saves a published address like a single run.
 fn publish(directory: &Path, name: &str) {
     let LoadedState { file, mut saved_state, .. } = StateFile::open(directory);
-    saved_state.note_published(&key(name), &["203.0.113.7".to_owned()], 1_800_000_000);
+    saved_state.note_published(
+        &key(name),
+        &["203.0.113.7".to_owned()],
+        Timestamp::from_secs(1_800_000_000),
+    );
     assert!(file.expect("a file").save(&saved_state).is_none());
 }
 

@@ -3,6 +3,7 @@
 //! the writer's state.
 
 use crate::run::Daemon;
+use dynflare_core::Timestamp;
 use dynflare_core::scheduler::lease::LeaseRole;
 use dynflare_report::event::LogEvent;
 use dynflare_report::follow_status::FollowStatus;
@@ -29,7 +30,7 @@ impl Daemon {
     }
 
     /// Starts the requests for unlisted hostnames that are due after new results.
-    pub(super) fn start_unlisted_work(&mut self, now: u64) {
+    pub(super) fn start_unlisted_work(&mut self, now: Timestamp) {
         if self.role() == LeaseRole::Writer {
             let zones = self.recorder.records.iter().map(|record| {
                 let is_failing = record.status.condition() == RecordCondition::Failing;

@@ -1,6 +1,7 @@
 //! Tests the notifications with a real socket.
 
 use super::*;
+use dynflare_core::Timestamp;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_report::status::{AddressStatus, RecordState, RecordStatus, RoundStatus};
 use dynflare_testkit::harness::uninterrupted;
@@ -176,7 +177,7 @@ fn the_status_is_one_line_and_sent_when_it_changes() {
     status.addresses =
         vec![AddressStatus { address, ..AddressStatus::default() }, AddressStatus::default()];
     service.status(&status);
-    service.status(&DaemonStatus { at: 5, ..status.clone() });
+    service.status(&DaemonStatus { at: Timestamp::from_secs(5), ..status.clone() });
     status.records.push(record("mail.example.org", Some("the token was rejected\nREADY=1")));
     service.status(&status);
     assert_eq!(manager.receive(), "STATUS=1 of 1 hostname up to date; 203.0.113.7");

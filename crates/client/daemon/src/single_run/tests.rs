@@ -3,6 +3,7 @@
 use super::*;
 use crate::record_tracker::tests::{after_looks, answers, just_after_update, unchanged};
 use dynflare_config::{ConfigArguments, Environment, SecretsToRead, load_text};
+use dynflare_core::Timestamp;
 use dynflare_core::address::Family;
 use dynflare_core::desired::record_policy::GraceState;
 use dynflare_core::fault::{Fault, FaultClass};
@@ -22,7 +23,7 @@ use strum::VariantArray as _;
 struct Runs {
     settings: Settings,
     state: SavedState,
-    now: u64,
+    now: Timestamp,
 }
 
 impl Runs {
@@ -34,11 +35,15 @@ impl Runs {
         let file = (Path::new("dynflare.toml"), text.as_str());
         let arguments = ConfigArguments::default();
         let loaded = load_text(&Environment::default(), &arguments, file, SecretsToRead::Run);
-        Self { settings: loaded.expect("it is valid").0, state: SavedState::default(), now: 1_000 }
+        Self {
+            settings: loaded.expect("it is valid").0,
+            state: SavedState::default(),
+            now: Timestamp::from_secs(1_000),
+        }
     }
 
     fn evaluate(&mut self, events: &[RecordEvent]) -> SingleRunOutcome {
-        self.now += 3600;
+        self.now = self.now.plus(3600);
         let setup = RoundSetup::new(&self.settings, &RequestBudgets::new());
         let cleaner = Cleaner::default();
         evaluate_single_run(&self.settings, &setup, events, &mut self.state, self.now, &cleaner)
@@ -170,7 +175,11 @@ fn an_outdated_record_is_only_reported_again_after_it_has_had_an_address() {
 /// The runs until the warning about an outdated record.
 fn after_outdated_warning() -> Runs {
     let mut runs = Runs::new("");
-    runs.state.note_published(&unchanged().account_rrset_key(), &["203.0.113.7".to_owned()], 0);
+    runs.state.note_published(
+        &unchanged().account_rrset_key(),
+        &["203.0.113.7".to_owned()],
+        Timestamp::EPOCH,
+    );
     assert_eq!(runs.news(left_over(GraceState::SinceNow)).len(), 1);
     runs
 }
@@ -222,7 +231,7 @@ fn a_failure_keeps_its_start_and_its_recovery_adds_up_the_outdated_periods() {
     let mut runs = Runs::after_update();
     for event in [&same, &new, &new, &same, &new] {
         let outcome = runs.evaluate(std::slice::from_ref(event));
-        assert_eq!(outcome.status.records[0].since, 1_000 + 3600);
+        assert_eq!(outcome.status.records[0].since, Timestamp::from_secs(1_000 + 3600));
     }
 
     let recovery = runs.evaluate(&[unchanged()]).remembered_events.remove(0);
@@ -272,7 +281,11 @@ impl Runs {
     /// An installation whose record has the address of [`unchanged`].
     fn after_update() -> Self {
         let mut runs = Self::new("");
-        runs.state.note_published(&unchanged().account_rrset_key(), &["203.0.113.7".into()], 0);
+        runs.state.note_published(
+            &unchanged().account_rrset_key(),
+            &["203.0.113.7".into()],
+            Timestamp::EPOCH,
+        );
         runs
     }
 
@@ -293,7 +306,10 @@ impl Runs {
 fn a_new_address_during_a_reported_failure_causes_one_more_alarm() {
     let right = Some(FailureImpact::RightAddress);
     let wrong_since_run = |run: u64| {
-        Some(FailureImpact::WrongAddress { since: 1_000 + run * 3600, or_earlier: true })
+        Some(FailureImpact::WrongAddress {
+            since: Timestamp::from_secs(1_000 + run * 3600),
+            or_earlier: true,
+        })
     };
 
     // The user must act, so the alarm does not wait. The same address is no news a second time.

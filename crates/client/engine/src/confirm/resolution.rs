@@ -82,7 +82,8 @@ impl Confirmer {
         // A resolver without a connection still answers from its cache, so the other domain is a
         // new one each time.
         let top_level = key.name.as_str().rsplit('.').next().unwrap_or_default();
-        let Ok(other) = DomainName::parse(&format!("dynflare-test-{}.{top_level}", crate::now()))
+        let Ok(other) =
+            DomainName::parse(&format!("dynflare-test-{}.{top_level}", crate::now().as_secs()))
         else {
             return false;
         };

@@ -10,6 +10,7 @@ use crate::round::interrupt::Interrupt;
 use crate::round::managed_record::{AddressInput, ManagedRecord};
 use crate::state::StateHandle;
 use crate::zone_listing::ZoneListings;
+use dynflare_core::Timestamp;
 use dynflare_core::decision::safety::SafetyLimits;
 use dynflare_core::desired::record_policy::{CleanupPolicy, RecordPolicy};
 use dynflare_core::name::DomainName;
@@ -57,8 +58,8 @@ pub struct Round {
     /// The state of earlier rounds. The round changes it, and saves it around each write. Its store
     /// may forbid writes.
     pub state: StateHandle,
-    /// The current time, in seconds since 1970.
-    pub now: u64,
+    /// The current time.
+    pub now: Timestamp,
     /// Whether to apply the changes.
     pub mode: RoundMode,
     /// Interrupts the detections.

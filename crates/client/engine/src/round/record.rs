@@ -5,6 +5,7 @@ use crate::event::{EntryFacts, ProviderFacts, ReadableFacts, RefusalFacts, Write
 use crate::round::context::RoundContext;
 use crate::round::input::Round;
 use crate::round::managed_record::{AddressInput, ManagedRecord};
+use dynflare_core::Timestamp;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RrSetKey};
@@ -48,7 +49,7 @@ impl<'a> RoundRecord<'a> {
     }
 
     /// The time at which the round has started.
-    pub(super) fn now(self) -> u64 {
+    pub(super) fn now(self) -> Timestamp {
         self.round().now
     }
 

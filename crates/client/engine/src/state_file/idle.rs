@@ -4,6 +4,7 @@
 //! saved once an hour. In between, a run only sets the modification time of the directory's lock
 //! file, which `dynflare status` reads.
 
+use dynflare_core::Timestamp;
 use dynflare_core::failure::incident::{SentNotification, cause_without_details};
 use dynflare_core::quorum::breaker::{BreakerState, PATIENCE, SourceBreaker};
 use dynflare_core::quorum::uplink::UplinkObservation;
@@ -16,8 +17,8 @@ use std::time::{Duration, SystemTime};
 const SAVE_INTERVAL: u64 = 60 * 60;
 
 /// Whether a run that ends with the `current` state may leave the `saved` one in the file.
-pub(super) fn is_idle(saved: &SavedState, current: &SavedState, now: u64) -> bool {
-    let age = saved_run(saved, now).and_then(|at| now.checked_sub(at));
+pub(super) fn is_idle(saved: &SavedState, current: &SavedState, now: Timestamp) -> bool {
+    let age = saved_run(saved, now).and_then(|at| now.checked_since(at));
     let has_same_rest = || {
         let mut refreshed = with_uplink_times(saved, current);
         refreshed.breakers.clone_from(&current.breakers);
@@ -54,7 +55,7 @@ fn with_uplink_times(saved: &SavedState, current: &SavedState) -> SavedState {
 }
 
 /// Whether the same sources are avoided, about to be avoided, or known to disagree.
-fn has_same_breakers(saved: &SavedState, current: &SavedState, now: u64) -> bool {
+fn has_same_breakers(saved: &SavedState, current: &SavedState, now: Timestamp) -> bool {
     let essence = |breaker: &SourceBreaker| {
         let is_open = matches!(breaker.state(now), BreakerState::Open(_));
         (is_open, breaker.failures.min(PATIENCE), breaker.dissents > 0)
@@ -79,29 +80,28 @@ fn has_same_incidents(saved: &SavedState, current: &SavedState) -> bool {
 }
 
 /// Notes the time of an idle run, without waiting for the disk.
-pub(super) fn note_run(directory: &Path, now: u64) {
-    let time = SystemTime::UNIX_EPOCH + Duration::from_secs(now);
+pub(super) fn note_run(directory: &Path, now: Timestamp) {
+    let time = SystemTime::UNIX_EPOCH + Duration::from_secs(now.as_secs());
     // If this fails, the time in the state file is used, which is less than an hour old.
     open_lock(&directory.join(LOCK_FILE)).and_then(|file| file.set_modified(time)).ok();
 }
 
-/// When the last run with this state directory was, in seconds since 1970-01-01 UTC. `saved` is the
-/// content of its file.
-pub fn last_run(directory: &Path, saved: &SavedState, now: u64) -> Option<u64> {
+/// When the last run with this state directory was. `saved` is the content of its file.
+pub fn last_run(directory: &Path, saved: &SavedState, now: Timestamp) -> Option<Timestamp> {
     let saved_at = saved_run(saved, now)?;
     let modified =
         directory.join(LOCK_FILE).metadata().and_then(|metadata| metadata.modified()).ok();
     let noted = modified
         .and_then(|time| time.duration_since(SystemTime::UNIX_EPOCH).ok())
-        .map(|time| time.as_secs());
+        .map(|time| Timestamp::from_secs(time.as_secs()));
     // A run at any other time would have saved its state, so the time is from something else, such
     // as copying the files.
-    let idle_times = saved_at..saved_at.saturating_add(SAVE_INTERVAL);
+    let idle_times = saved_at..saved_at.plus(SAVE_INTERVAL);
     Some(noted.filter(|at| idle_times.contains(at) && *at <= now).unwrap_or(saved_at))
 }
 
 /// The time of the run that saved this state.
-fn saved_run(saved: &SavedState, now: u64) -> Option<u64> {
+fn saved_run(saved: &SavedState, now: Timestamp) -> Option<Timestamp> {
     let requests = saved.breakers.all().filter_map(|(_, _, breaker)| breaker.asked);
     let times = requests.chain(saved.incidents.all().map(|(_, incident)| incident.last));
     // While the clock was ahead, later times were saved.

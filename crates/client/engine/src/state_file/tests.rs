@@ -1,6 +1,7 @@
 //! Tests of the state file on a real file system.
 
 use super::{LoadedState, StateFile, StateFileParseError, StateFileWarning};
+use dynflare_core::Timestamp;
 use dynflare_core::address::Family;
 use dynflare_core::desired::record_policy::Absence;
 use dynflare_core::failure::incident::{self, Incident};
@@ -43,22 +44,25 @@ fn place() -> AccountRrSetKey {
 fn remembered() -> SavedState {
     let mut saved_state = SavedState::default();
     let change = PastChange {
-        at: 1_800_000_000,
+        at: Timestamp::from_secs(1_800_000_000),
         from: vec![],
         to: vec!["192.0.2.1".to_owned(), "192.0.2.2".to_owned()],
     };
     let entry = SavedRrSetState {
         published: vec!["192.0.2.1".to_owned()],
         intended: vec!["192.0.2.2".to_owned()],
-        written: Some(1_800_000_000),
+        written: Some(Timestamp::from_secs(1_800_000_000)),
         changes: vec![change],
-        absence: Some(Absence { seen: 1_800_000_300, lasted: 300 }),
-        left_over: Some(Absence { seen: 1_800_000_400, lasted: 200 }),
+        absence: Some(Absence { seen: Timestamp::from_secs(1_800_000_300), lasted: 300 }),
+        left_over: Some(Absence { seen: Timestamp::from_secs(1_800_000_400), lasted: 200 }),
         left_over_since: None,
-        sent: Some(LastPush { at: 1_800_000_005, outcome: PushCertainty::No }),
+        sent: Some(LastPush {
+            at: Timestamp::from_secs(1_800_000_005),
+            outcome: PushCertainty::No,
+        }),
         repeats: PushRepeats {
             is_due: true,
-            last: Some(1_800_000_004),
+            last: Some(Timestamp::from_secs(1_800_000_004)),
             without_effect: 2,
             is_never_listed: false,
         },
@@ -77,7 +81,7 @@ fn remembered() -> SavedState {
         class: FaultClass::NoSuchName,
         what: "it is not there".to_owned(),
         said: Some("nohost".to_owned()),
-        since: 1_800_000_010,
+        since: Timestamp::from_secs(1_800_000_010),
         until: None,
         salt: 7,
         mark: [1, 2, 3],
@@ -89,10 +93,17 @@ fn remembered() -> SavedState {
     let incident = Incident {
         times: 2,
         known: incident::SentNotification::Failing,
-        ..Incident::begin(1_800_000_020)
+        ..Incident::begin(Timestamp::from_secs(1_800_000_020))
     };
-    saved_state.incidents.note(&place(), incident, "it was refused", 1_800_000_080);
-    saved_state.notices.put("everybody can read it".to_owned(), 1_800_000_000);
+    saved_state.incidents.note(
+        &place(),
+        incident,
+        "it was refused",
+        Timestamp::from_secs(1_800_000_080),
+    );
+    saved_state
+        .notices
+        .put("everybody can read it".to_owned(), Timestamp::from_secs(1_800_000_000));
     saved_state
 }
 
@@ -278,7 +289,11 @@ fn a_deleted_file_is_written_again_completely() {
     fs::remove_file(state_path(&directory)).expect("the file");
     assert_eq!(store.refresh(remembered()), remembered());
     let mut changed = remembered();
-    changed.note_published(&place(), &["192.0.2.9".to_owned()], 1_800_000_500);
+    changed.note_published(
+        &place(),
+        &["192.0.2.9".to_owned()],
+        Timestamp::from_secs(1_800_000_500),
+    );
     assert!(store.save(&changed).is_none());
     assert_eq!(open(directory.path()).1, changed);
 }
@@ -298,10 +313,10 @@ fn a_command_that_only_reads_does_not_rename_an_invalid_file() {
 fn a_large_state_can_be_read_again() {
     let directory = tempfile::tempdir().expect("a temporary folder");
     let mut large = SavedState::default();
-    let change = |at: u64| PastChange {
-        at: 1_800_000_000 + at,
-        from: vec![format!("2001:db8:1234:5678::{at}")],
-        to: vec![format!("2001:db8:1234:5678::{}", at + 1)],
+    let change = |offset: u64| PastChange {
+        at: Timestamp::from_secs(1_800_000_000 + offset),
+        from: vec![format!("2001:db8:1234:5678::{offset}")],
+        to: vec![format!("2001:db8:1234:5678::{}", offset + 1)],
     };
     let entry = remembered().entries().next().expect("an entry").1.clone();
     let entry = SavedRrSetState { changes: (0..9).map(change).collect(), ..entry };
@@ -367,15 +382,15 @@ fn other_key() -> AccountRrSetKey {
 fn a_file_that_becomes_unreadable_is_not_overwritten_and_gets_the_changes_later() {
     let directory = tempfile::tempdir().expect("a temporary folder");
     let (mut store, mut saved_state) = open(directory.path());
-    saved_state.note_published(&place(), &["192.0.2.1".to_owned()], 1);
+    saved_state.note_published(&place(), &["192.0.2.1".to_owned()], Timestamp::from_secs(1));
     assert!(store.save(&saved_state).is_none());
     // Another process adds a record that this one does not know.
     let (mut other, mut other_state) = open(directory.path());
-    other_state.note_published(&other_key(), &["192.0.2.2".to_owned()], 2);
+    other_state.note_published(&other_key(), &["192.0.2.2".to_owned()], Timestamp::from_secs(2));
     assert!(other.save(&other_state).is_none());
 
     make_unreadable(&directory);
-    saved_state.note_published(&place(), &["192.0.2.9".to_owned()], 3);
+    saved_state.note_published(&place(), &["192.0.2.9".to_owned()], Timestamp::from_secs(3));
     let warning = store.save(&saved_state);
     assert!(matches!(warning, Some(StateFileWarning::Unreadable { .. })), "{warning:?}");
     assert!(store.save(&saved_state).is_none(), "it is only reported once");
@@ -392,13 +407,13 @@ fn a_file_that_becomes_unreadable_is_not_overwritten_and_gets_the_changes_later(
 fn a_file_that_could_not_be_read_at_the_start_is_adopted_as_soon_as_it_can_be_read() {
     let directory = tempfile::tempdir().expect("a temporary folder");
     let (mut store, mut earlier) = open(directory.path());
-    earlier.note_published(&place(), &["192.0.2.1".to_owned()], 1);
-    earlier.note_published(&other_key(), &["192.0.2.2".to_owned()], 1);
+    earlier.note_published(&place(), &["192.0.2.1".to_owned()], Timestamp::from_secs(1));
+    earlier.note_published(&other_key(), &["192.0.2.2".to_owned()], Timestamp::from_secs(1));
     assert!(store.save(&earlier).is_none());
     make_unreadable(&directory);
     let (mut store, mut saved_state, warning) = load(directory.path());
     assert!(matches!(warning, Some(StateFileWarning::Unreadable { .. })), "{warning:?}");
-    saved_state.note_published(&place(), &["192.0.2.9".to_owned()], 2);
+    saved_state.note_published(&place(), &["192.0.2.9".to_owned()], Timestamp::from_secs(2));
     assert!(store.save(&saved_state).is_none(), "it is only reported once");
 
     make_readable(&directory);
@@ -420,7 +435,11 @@ fn a_file_that_is_damaged_during_a_run_is_renamed_before_the_next_save() {
     assert!(store.save(&remembered()).is_none());
     fs::write(state_path(&directory), "{").expect("written");
     let mut changed = remembered();
-    changed.note_published(&place(), &["192.0.2.9".to_owned()], 1_800_000_500);
+    changed.note_published(
+        &place(),
+        &["192.0.2.9".to_owned()],
+        Timestamp::from_secs(1_800_000_500),
+    );
     let warning = store.save(&changed);
     assert!(matches!(warning, Some(StateFileWarning::Renamed { .. })), "{warning:?}");
     assert_eq!(
@@ -511,15 +530,31 @@ fn concurrent_runs_keep_the_changes_of_each_other() {
         key: RrSetKey { name: DomainName::parse(name).expect("a name"), rtype: RecordType::A },
     };
     let (mut first, mut first_state, _) = load(directory.path());
-    first_state.note_published(&record_key("old.example.org"), &["203.0.113.1".to_owned()], 1);
-    first_state.note_published(&record_key("gone.example.org"), &["203.0.113.1".to_owned()], 1);
+    first_state.note_published(
+        &record_key("old.example.org"),
+        &["203.0.113.1".to_owned()],
+        Timestamp::from_secs(1),
+    );
+    first_state.note_published(
+        &record_key("gone.example.org"),
+        &["203.0.113.1".to_owned()],
+        Timestamp::from_secs(1),
+    );
     assert!(first.save(&first_state).is_none());
 
     let (mut second, mut second_state, _) = load(directory.path());
-    first_state.note_published(&record_key("one.example.org"), &["203.0.113.7".to_owned()], 2);
+    first_state.note_published(
+        &record_key("one.example.org"),
+        &["203.0.113.7".to_owned()],
+        Timestamp::from_secs(2),
+    );
     first_state.forget(&record_key("gone.example.org"));
     assert!(first.save(&first_state).is_none());
-    second_state.note_published(&record_key("two.example.org"), &["203.0.113.8".to_owned()], 3);
+    second_state.note_published(
+        &record_key("two.example.org"),
+        &["203.0.113.8".to_owned()],
+        Timestamp::from_secs(3),
+    );
     assert!(second.save(&second_state).is_none());
 
     let (_, merged, _) = load(directory.path());
@@ -536,13 +571,17 @@ fn saving_several_times_keeps_the_changes_of_other_runs() {
     };
     let (mut first, mut first_state) = open(directory.path());
     let (mut second, mut second_state) = open(directory.path());
-    second_state.note_published(&record_key("second.example.org"), &["192.0.2.2".to_owned()], 5);
+    second_state.note_published(
+        &record_key("second.example.org"),
+        &["192.0.2.2".to_owned()],
+        Timestamp::from_secs(5),
+    );
     assert!(second.save(&second_state).is_none());
     for count in 1..=3 {
         first_state.note_published(
             &record_key("first.example.org"),
             &[format!("192.0.2.1{count}")],
-            count,
+            Timestamp::from_secs(count),
         );
         assert!(first.save(&first_state).is_none());
     }
@@ -579,11 +618,21 @@ fn many_runs_that_save_at_once_lose_no_changes() {
         saved_state.note_published(
             &AccountRrSetKey { key: RrSetKey { name, ..place().key }, ..place() },
             &["192.0.2.1".to_owned()],
-            5,
+            Timestamp::from_secs(5),
         );
         let uplink = format!("line{number}");
-        saved_state.uplinks.note(&uplink, Family::V4, Some([192, 0, 2, number].into()), 5);
-        saved_state.breakers.note(&uplink, Family::V4, SourceRequestOutcome::Answered, 5);
+        saved_state.uplinks.note(
+            &uplink,
+            Family::V4,
+            Some([192, 0, 2, number].into()),
+            Timestamp::from_secs(5),
+        );
+        saved_state.breakers.note(
+            &uplink,
+            Family::V4,
+            SourceRequestOutcome::Answered,
+            Timestamp::from_secs(5),
+        );
         assert!(store.save(&saved_state).is_none());
     };
     std::thread::scope(|scope| (0..16).for_each(|number| drop(scope.spawn(move || run(number)))));
@@ -625,6 +674,6 @@ fn corrections_that_version_0_2_has_stopped_continue() {
 
     let (_, entry) = state.entries().next().expect("one record");
     let last = entry.repeats.last.expect("three corrections");
-    let is_due = |hours: u64| entry.repeats.cause(true, last + hours * 3600).is_some();
+    let is_due = |hours: u64| entry.repeats.cause(true, last.plus(hours * 3600)).is_some();
     assert_eq!([is_due(3), is_due(4)], [false, true]);
 }

@@ -5,6 +5,7 @@ use super::super::message::NotificationMessage;
 use super::super::queue::CAPACITY;
 use super::*;
 use async_trait::async_trait;
+use dynflare_core::Timestamp;
 use dynflare_core::fault::Fault;
 use dynflare_core::fault::FaultClass;
 use std::collections::VecDeque;
@@ -32,7 +33,7 @@ struct Scripted {
 impl NotificationChannel for Scripted {
     async fn send(&self, job: &NotificationJob) -> Result<(), Fault> {
         let title = match job {
-            NotificationJob::Message(message) => message.at.to_string(),
+            NotificationJob::Message(message) => message.at.as_secs().to_string(),
             NotificationJob::Ping(_) | NotificationJob::RecordStates(_) => job.title().to_owned(),
         };
         self.sent.lock().push((self.begin.elapsed(), title));
@@ -78,11 +79,13 @@ impl World {
     }
 
     fn message(&self, number: u64) {
-        self.queue.push(NotificationJob::Message(Arc::new(NotificationMessage::test(number))));
+        self.queue.push(NotificationJob::Message(Arc::new(NotificationMessage::test(
+            Timestamp::from_secs(number),
+        ))));
     }
 
     fn alarm(&self, number: u64) {
-        let mut message = NotificationMessage::test(number);
+        let mut message = NotificationMessage::test(Timestamp::from_secs(number));
         message.is_urgent = true;
         self.queue.push(NotificationJob::Message(Arc::new(message)));
     }

@@ -11,6 +11,7 @@ use crate::context::is_offline;
 use crate::losses::MessageLosses;
 use crate::losses::schedule::AlarmSchedule;
 use crate::message::is_left_behind;
+use dynflare_core::Timestamp;
 use dynflare_core::decision::PUBLICATION_TIME;
 use dynflare_core::failure::incident::FORGOTTEN_AFTER;
 use dynflare_core::saved_state::notice::wording::Wording;
@@ -60,7 +61,7 @@ enum AlarmKind {
 
 impl MissingAlarm {
     /// The entry for one event of a step's message.
-    fn new(step: &AlarmStep, event: &HistoryEvent, now: u64) -> Self {
+    fn new(step: &AlarmStep, event: &HistoryEvent, now: Timestamp) -> Self {
         let schedule = match step.state {
             AlarmState::Offline => AlarmSchedule::during_outage(event.at, now),
             AlarmState::Missing(wait) => AlarmSchedule::hourly(wait, now),
@@ -89,8 +90,8 @@ impl MissingAlarm {
         (self.target.clone(), self.event.record.clone(), kind)
     }
 
-    fn has_expired(&self, now: u64) -> bool {
-        self.event.details.is_recovered() && self.event.at.abs_diff(now) >= RECOVERY_LIFETIME
+    fn has_expired(&self, now: Timestamp) -> bool {
+        self.event.details.is_recovered() && self.event.at.distance(now) >= RECOVERY_LIFETIME
     }
 
     /// Whether the address has just become outdated. That causes a further alarm, and repeating this
@@ -98,11 +99,11 @@ impl MissingAlarm {
     fn is_about_to_be_replaced(
         &self,
         record: Option<&RecordStatus>,
-        checked_at: Option<u64>,
+        checked_at: Option<Timestamp>,
     ) -> bool {
         let Some(since) = record.and_then(|record| record.outdated_since) else { return false };
 
-        let is_recent = checked_at.is_some_and(|at| at.abs_diff(since) < PUBLICATION_TIME);
+        let is_recent = checked_at.is_some_and(|at| at.distance(since) < PUBLICATION_TIME);
         self.event.details.is_alarm() && !self.event.has_wrong_address() && is_recent
     }
 
@@ -175,8 +176,8 @@ impl MissingAlarm {
 }
 
 impl MessageLosses {
-    /// Saves which alarms the targets lack. `now` is in seconds since 1970-01-01 UTC.
-    pub fn note_alarms(&mut self, log: &AlarmLog, now: u64) {
+    /// Saves which alarms the targets lack.
+    pub fn note_alarms(&mut self, log: &AlarmLog, now: Timestamp) {
         let steps = log.take();
         if steps.is_empty() {
             return;
@@ -191,7 +192,7 @@ impl MessageLosses {
                     let key = alarm.key();
 
                     // A newer alarm may wait behind this one.
-                    let newer = alarm.event.at + 1..=now;
+                    let newer = alarm.event.at.plus(1)..=now;
                     if alarms.get(&key).is_some_and(|known| newer.contains(&known.event.at)) {
                         continue;
                     }
@@ -238,7 +239,7 @@ impl MessageLosses {
 
                 // Cron jobs with different records and targets can share the directory.
                 if !is_in_status || !is_configured(&alarm.target) {
-                    return alarm.schedule.due.abs_diff(now) < FORGOTTEN_AFTER;
+                    return alarm.schedule.due.distance(now) < FORGOTTEN_AFTER;
                 }
                 let Some(mut event) = event else {
                     // A recovery is true again after a failure that is too brief for an alarm.
@@ -248,7 +249,7 @@ impl MessageLosses {
                 if is_offline {
                     alarm.schedule.note_offline();
                 } else {
-                    alarm.schedule.note_online(now + reconnection_time);
+                    alarm.schedule.note_online(now.plus(reconnection_time));
                 }
                 let checked_at = checked_at(status, record);
                 if alarm.schedule.is_due(checked_at, now)
@@ -269,7 +270,7 @@ impl MessageLosses {
     }
 
     /// The first time after this one at which an alarm is due.
-    pub fn next_alarm(&self, after: u64) -> Option<u64> {
+    pub fn next_alarm(&self, after: Timestamp) -> Option<Timestamp> {
         let deadlines = self.content.alarms.iter().map(|alarm| alarm.schedule.deadline());
         deadlines.filter(|deadline| *deadline > after).min()
     }
@@ -291,7 +292,7 @@ fn at_least(impact: FailureImpact) -> FailureImpact {
 }
 
 /// When the last check has ended. `None` while it waits for the provider of this record.
-fn checked_at(status: &DaemonStatus, record: Option<&RecordStatus>) -> Option<u64> {
+fn checked_at(status: &DaemonStatus, record: Option<&RecordStatus>) -> Option<Timestamp> {
     if record.is_some_and(|record| record.unanswered.is_some()) {
         return None;
     }
@@ -311,7 +312,7 @@ mod tests {
 
     const HOUR: u64 = 60 * 60;
 
-    fn status_with_left_behind(at: u64, names: &[&str]) -> DaemonStatus {
+    fn status_with_left_behind(at: Timestamp, names: &[&str]) -> DaemonStatus {
         let record = |name| json!({ "account": "cloudflare", "name": name, "type": "A", "address": "203.0.113.7" });
         let records: Vec<_> = names.iter().map(record).collect();
         let note = json!({ "count": names.len(), "records": records, "hint": "add them" });
@@ -336,24 +337,27 @@ mod tests {
         };
 
         let both = ["mc.example.org", "tv.example.org"];
-        let warnings = status_with_left_behind(0, &both).left_behind.expect("a note").warnings(0);
-        note_step(&mut losses, &warnings, AlarmState::Missing(None), 0);
-        assert_eq!(take_due(&mut losses, 60, &both), []);
+        let warnings = status_with_left_behind(Timestamp::EPOCH, &both)
+            .left_behind
+            .expect("a note")
+            .warnings(Timestamp::EPOCH);
+        note_step(&mut losses, &warnings, AlarmState::Missing(None), Timestamp::EPOCH);
+        assert_eq!(take_due(&mut losses, Timestamp::from_secs(60), &both), []);
 
         // The user has corrected one of the hostnames in the meantime.
-        let repeated = take_due(&mut losses, HOUR, &both[1..]);
+        let repeated = take_due(&mut losses, Timestamp::from_secs(HOUR), &both[1..]);
         let causes: Vec<_> = repeated.iter().map(|event| event.details.cause()).collect();
         let cause = "tv.example.org still points to 203.0.113.7, and Dynflare does not update it";
         assert_eq!(causes, [Some(cause)]);
 
-        note_step(&mut losses, &repeated, AlarmState::Sent, HOUR);
-        assert_eq!(take_due(&mut losses, 3 * HOUR, &both[1..]), []);
+        note_step(&mut losses, &repeated, AlarmState::Sent, Timestamp::from_secs(HOUR));
+        assert_eq!(take_due(&mut losses, Timestamp::from_secs(3 * HOUR), &both[1..]), []);
     }
 
     #[test]
     fn a_missing_warning_of_an_earlier_version_is_sent_in_the_new_words() {
         let details = HistoryEventDetails::warning("old words".into(), None);
-        let event = HistoryEvent::new(1, RecordIdentity::default(), details);
+        let event = HistoryEvent::new(Timestamp::from_secs(1), RecordIdentity::default(), details);
         let saved = json!({ "target": "phone", "due": 2, "event": event });
         let mut alarm: MissingAlarm = serde_json::from_value(saved).expect("an alarm");
         let record = RecordStatus {

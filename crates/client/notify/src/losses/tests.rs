@@ -1,13 +1,14 @@
 //! Tests how long a lost message is a warning, and when the other targets are told.
 
 use super::*;
+use dynflare_core::Timestamp;
 use dynflare_core::fault::FaultClass;
 use dynflare_net::secret::Secret;
 use std::fs;
 use tempfile::TempDir;
 
 /// 2026-11-23 08:00 UTC.
-const THEN: u64 = 1_795_420_800;
+const THEN: Timestamp = Timestamp::from_secs(1_795_420_800);
 
 fn refused(reply: &str) -> Fault {
     Fault::new(FaultClass::Denied, "the token was rejected")
@@ -28,7 +29,7 @@ fn kind(name: &str) -> &'static ChannelKind {
     dynflare_notification_services::kinds::find(name).expect("a kind")
 }
 
-fn lose(losses: &mut MessageLosses, fault: &Fault, now: u64) -> bool {
+fn lose(losses: &mut MessageLosses, fault: &Fault, now: Timestamp) -> bool {
     losses.note_loss(
         "phone",
         kind("ntfy"),
@@ -45,7 +46,7 @@ fn a_refusal_is_a_warning_until_a_message_arrives() {
     assert_eq!(fs::read_dir(&folder).expect("the folder").count(), 0);
 
     assert!(lose(&mut reopened(&folder), &refused("no s3cret-s3cret"), THEN));
-    let [warning] = &reopened(&folder).warnings(THEN + 365 * 86_400)[..] else {
+    let [warning] = &reopened(&folder).warnings(THEN.plus(365 * 86_400))[..] else {
         panic!("one warning")
     };
     assert_eq!(
@@ -63,10 +64,10 @@ fn a_refusal_is_a_warning_until_a_message_arrives() {
 fn a_repeated_failure_and_an_outage_after_a_refusal_change_nothing() {
     let folder = TempDir::new().expect("a folder");
     assert!(lose(&mut reopened(&folder), &unreachable(), THEN));
-    assert!(!lose(&mut reopened(&folder), &unreachable(), THEN + 300));
-    assert!(lose(&mut reopened(&folder), &refused("request 1"), THEN + 600));
-    assert!(!lose(&mut reopened(&folder), &refused("request 2"), THEN + 900));
-    assert!(!lose(&mut reopened(&folder), &unreachable(), THEN + 2 * 86_400));
+    assert!(!lose(&mut reopened(&folder), &unreachable(), THEN.plus(300)));
+    assert!(lose(&mut reopened(&folder), &refused("request 1"), THEN.plus(600)));
+    assert!(!lose(&mut reopened(&folder), &refused("request 2"), THEN.plus(900)));
+    assert!(!lose(&mut reopened(&folder), &unreachable(), THEN.plus(2 * 86_400)));
 }
 
 #[test]
@@ -76,8 +77,8 @@ fn a_temporary_fault_is_shown_for_a_day_and_not_reported() {
     lose(&mut losses, &unreachable(), THEN);
 
     assert_eq!(losses.take_report("phone", kind("ntfy"), THEN), None);
-    assert_eq!([86_399, 86_400].map(|later| losses.warnings(THEN + later).len()), [1, 0]);
-    assert!(lose(&mut losses, &unreachable(), THEN + 86_400));
+    assert_eq!([86_399, 86_400].map(|later| losses.warnings(THEN.plus(later)).len()), [1, 0]);
+    assert!(lose(&mut losses, &unreachable(), THEN.plus(86_400)));
 }
 
 #[test]
@@ -133,8 +134,8 @@ fn a_monitor_is_only_reported_after_a_quarter_of_an_hour() {
         THEN,
     );
 
-    assert_eq!(losses.take_report("monitor", kind("healthchecks"), THEN + 899), None);
-    assert!(losses.take_report("monitor", kind("healthchecks"), THEN + 900).is_some());
+    assert_eq!(losses.take_report("monitor", kind("healthchecks"), THEN.plus(899)), None);
+    assert!(losses.take_report("monitor", kind("healthchecks"), THEN.plus(900)).is_some());
 }
 
 #[test]

@@ -1,11 +1,12 @@
 //! Tests of the messages for all events, and of masked secrets.
 
 use super::*;
+use dynflare_core::Timestamp;
 use dynflare_net::secret::Secret;
 use dynflare_report::history_event::StoredBallot;
 
 /// 2026-11-23 08:00 UTC.
-const THEN: u64 = 1_795_420_800;
+const THEN: Timestamp = Timestamp::from_secs(1_795_420_800);
 
 fn event(details: HistoryEventDetails) -> HistoryEvent {
     let record = RecordIdentity {
@@ -13,7 +14,7 @@ fn event(details: HistoryEventDetails) -> HistoryEvent {
         name: "home.example.org".into(),
         rtype: "A".into(),
     };
-    HistoryEvent::new(THEN + 3 * 3600, record, details)
+    HistoryEvent::new(THEN.plus(3 * 3600), record, details)
 }
 
 fn title_and_text(event: &HistoryEvent) -> [String; 2] {
@@ -188,7 +189,7 @@ fn records_that_fail_for_the_same_cause_share_a_message() {
     };
     let mut events: Vec<HistoryEvent> = RECORDS
         .into_iter()
-        .map(|(name, rtype)| of_record(name, rtype, denied(3, THEN + 60)))
+        .map(|(name, rtype)| of_record(name, rtype, denied(3, THEN.plus(60))))
         .collect();
     let names = "home.example.org A, home.example.org AAAA, www.example.org A and www.example.org \
                  AAAA at cloudflare";
@@ -242,7 +243,7 @@ fn records_that_recover_or_are_refused_together_share_a_message() {
     let recovered =
         |since| HistoryEventDetails::Recovered { since, skipped: false, left_alone: false };
     assert_eq!(
-        of_two(recovered(THEN), recovered(THEN + 9)),
+        of_two(recovered(THEN), recovered(THEN.plus(9))),
         [[
             "2 records are up to date again",
             "home.example.org A at cloudflare and www.example.org A at work are up to date again \
@@ -250,7 +251,7 @@ fn records_that_recover_or_are_refused_together_share_a_message() {
         ]]
     );
     assert!(
-        of_two(recovered(THEN), recovered(THEN + 7200))[0][1].ends_with(" after up to 3 hours")
+        of_two(recovered(THEN), recovered(THEN.plus(7200)))[0][1].ends_with(" after up to 3 hours")
     );
     let refused = || HistoryEventDetails::Refused { cause: "the limit is 1".into(), hint: None };
     assert_eq!(
@@ -313,7 +314,7 @@ fn the_json_object_contains_the_event_and_the_message() {
         message.to_json(),
         json!({
             "id": message.id,
-            "at": THEN + 3 * 3600,
+            "at": THEN.plus(3 * 3600),
             "kind": "changed",
             "title": "home.example.org A changed",
             "text": "home.example.org A at cloudflare is now 203.0.113.7; it was 203.0.113.5",

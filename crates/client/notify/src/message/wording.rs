@@ -192,7 +192,7 @@ fn first_failure(events: &[&HistoryEvent]) -> String {
 /// How long the records have failed.
 pub(super) fn outage(events: &[&HistoryEvent]) -> String {
     let durations = events.iter().filter_map(|event| match &event.details {
-        HistoryEventDetails::Recovered { since, .. } => Some(event.at.saturating_sub(*since)),
+        HistoryEventDetails::Recovered { since, .. } => Some(event.at.since(*since)),
         _ => None,
     });
     failure_duration(durations)

@@ -17,8 +17,8 @@ use crate::permissions::{
     CredentialPermissions, CredentialValidity, PermissionScope, ZonePermissions,
 };
 use crate::rest::parse_name;
+use dynflare_core::Timestamp;
 use dynflare_core::fault::Fault;
-use jiff::Timestamp;
 use serde::Deserialize;
 use std::collections::BTreeSet;
 
@@ -100,8 +100,10 @@ async fn verify(api: &CloudflareClient, path: String) -> Result<CredentialValidi
     let token: Option<VerifiedToken> = api.read(path).await?;
     let Some(token) = token else { return Ok(CredentialValidity::Unknown) };
 
-    let unix_time =
-        |text: Option<String>| u64::try_from(text?.parse::<Timestamp>().ok()?.as_second()).ok();
+    let unix_time = |text: Option<String>| {
+        let seconds = text?.parse::<jiff::Timestamp>().ok()?.as_second();
+        u64::try_from(seconds).ok().map(Timestamp::from_secs)
+    };
     Ok(match token.status.as_str() {
         "active" => CredentialValidity::Valid {
             from: unix_time(token.not_before),

@@ -14,6 +14,7 @@ use crate::rest::response::{ApiResponse, InvalidResponse};
 use crate::rest::row::{RestApi, RestProvider};
 use crate::rest::shared_responses::SharedResponses;
 use crate::rest::sign::totp;
+use dynflare_core::Timestamp;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::pacing::RequestBudget;
 use dynflare_net::http::header::{CONTENT_TYPE, HeaderName, HeaderValue};
@@ -66,7 +67,7 @@ pub(super) struct ApiClient {
     network: Network,
     client: Client,
     budget: CredentialRequestBudget,
-    clock: fn() -> u64,
+    clock: fn() -> Timestamp,
     /// How many seconds the API's clock is ahead, if it has rejected the time of a signature.
     clock_offset: AtomicI64,
     session: Mutex<Option<OpenSession>>,
@@ -86,7 +87,7 @@ pub(super) struct ApiClient {
 struct OpenSession {
     session: Session,
     /// The API's time from which the session is not used any more.
-    expires_at: Option<u64>,
+    expires_at: Option<Timestamp>,
 }
 
 /// A response of the API, with its meaning.
@@ -129,7 +130,7 @@ impl ApiClient {
         account: &ProviderAccount,
         network: &Network,
         budgets: &RequestBudgets,
-        clock: fn() -> u64,
+        clock: fn() -> Timestamp,
     ) -> Self {
         let base = base_url(row, account);
         let account_id = crate::rest::text::hex(&account.digest(b""));
@@ -388,7 +389,7 @@ impl ApiClient {
             && refusal.is_about_time()
             && let Some(server_time) = http_date::of_server(&response.http.headers)
         {
-            let offset = server_time.wrapping_sub((self.clock)()).cast_signed();
+            let offset = server_time.as_secs().wrapping_sub((self.clock)().as_secs()).cast_signed();
             self.clock_offset.store(offset, Ordering::Relaxed);
             return self.exchange(&self.client, authorized, session, effect).await;
         }
@@ -449,9 +450,10 @@ impl ApiClient {
         }
     }
 
-    /// The API's time in seconds since 1970-01-01 UTC, as far as it is known.
-    fn now(&self) -> u64 {
-        (self.clock)().saturating_add_signed(self.clock_offset.load(Ordering::Relaxed))
+    /// The API's time, as far as it is known.
+    fn now(&self) -> Timestamp {
+        let offset = self.clock_offset.load(Ordering::Relaxed);
+        Timestamp::from_secs((self.clock)().as_secs().saturating_add_signed(offset))
     }
 
     fn refusal(&self, response: &ApiResponse) -> Option<ApiRefusal> {
@@ -461,7 +463,7 @@ impl ApiClient {
     /// How long a refusal of this class asks to wait.
     fn requested_wait(&self, response: &ApiResponse, class: FaultClass) -> Option<Duration> {
         let now = self.now();
-        let time = UNIX_EPOCH + Duration::from_secs(now);
+        let time = UNIX_EPOCH + Duration::from_secs(now.as_secs());
         match http_date::retry_after(&response.http.headers, time) {
             Some(wait) => Some(wait),
             None if class == FaultClass::RateLimited => (self.api.rate_limit_delay)(response, now),
@@ -504,13 +506,13 @@ impl ApiClient {
 
         let session = self.log_in_with_retry(login, &request, signing).await?;
         let expires_at =
-            session.lifetime.map(|lifetime| now + lifetime.saturating_sub(SESSION_MARGIN));
+            session.lifetime.map(|lifetime| now.plus(lifetime.saturating_sub(SESSION_MARGIN)));
         *self.session.lock() = Some(OpenSession { session: session.clone(), expires_at });
         Ok(Some(session))
     }
 
     /// The current session, unless it has expired or is the rejected one.
-    fn usable_session(&self, now: u64, rejected: Option<&Session>) -> Option<Session> {
+    fn usable_session(&self, now: Timestamp, rejected: Option<&Session>) -> Option<Session> {
         let current = self.session.lock();
         let OpenSession { session, expires_at } = current.as_ref()?;
 
@@ -536,7 +538,7 @@ impl ApiClient {
         {
             let wait = totp::seconds_left(signing.now);
             tokio::time::sleep(Duration::from_secs(wait)).await;
-            let later = SigningContext { now: signing.now + wait, ..signing };
+            let later = SigningContext { now: signing.now.plus(wait), ..signing };
             outcome = self.log_in(login, request, later).await?;
         }
 

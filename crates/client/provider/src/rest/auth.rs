@@ -3,6 +3,7 @@
 use crate::ProviderAccount;
 use crate::rest::request::ApiRequest;
 use crate::rest::response::{ApiResponse, InvalidResponse, JsonExt};
+use dynflare_core::Timestamp;
 use dynflare_net::BaseUrl;
 use dynflare_net::secret::Secret;
 use serde_json::{Value, json};
@@ -84,8 +85,8 @@ pub(super) struct ApiLogin {
 /// The data that signatures need.
 #[derive(Clone, Copy)]
 pub(super) struct SigningContext<'a> {
-    /// Seconds since 1970-01-01 UTC.
-    pub(super) now: u64,
+    /// The current time.
+    pub(super) now: Timestamp,
     /// The base URL of the API.
     pub(super) base: &'a BaseUrl,
     /// The session, if there is one.

@@ -1,6 +1,7 @@
 //! A response of an API, and access to its documented fields.
 
 use crate::account::mask;
+use dynflare_core::Timestamp;
 use dynflare_net::http::HttpResponse;
 use dynflare_net::secret::Secret;
 use dynflare_net::text::html;
@@ -88,9 +89,9 @@ impl ApiResponse {
 
     /// The time until a moment that a header contains in seconds since 1970-01-01 UTC; `None` if it
     /// has passed.
-    pub(super) fn time_until(&self, header: &str, now: u64) -> Option<Duration> {
-        let until: u64 = self.header(header)?.trim().parse().ok()?;
-        (until > now).then(|| Duration::from_secs(until - now))
+    pub(super) fn time_until(&self, header: &str, now: Timestamp) -> Option<Duration> {
+        let until = Timestamp::from_secs(self.header(header)?.trim().parse().ok()?);
+        (until > now).then(|| Duration::from_secs(until.since(now)))
     }
 
     /// A query parameter of the next page's URL, which the `Link` header contains (RFC 8288 §3).

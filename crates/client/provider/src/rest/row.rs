@@ -23,6 +23,7 @@ use crate::rest::request::ApiRequest;
 use crate::rest::response::{ApiResponse, InvalidResponse};
 use crate::rest::short_ttl::TtlRaising;
 use crate::{ProviderAccount, ProviderZone, RestrictionRule, ServedNames};
+use dynflare_core::Timestamp;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RrSetReplacement;
@@ -68,8 +69,8 @@ pub(super) struct RestApi {
     /// with a successful status.
     pub(super) refusal_in_body: fn(&ApiResponse) -> Option<ApiRefusal>,
     /// How long to wait after too many requests, if the API does not say it in `Retry-After`. The
-    /// number is the current time in seconds since 1970-01-01 UTC.
-    pub(super) rate_limit_delay: fn(&ApiResponse, u64) -> Option<Duration>,
+    /// number is the current time.
+    pub(super) rate_limit_delay: fn(&ApiResponse, Timestamp) -> Option<Duration>,
     /// Whether names can be aliases (CNAME) that the API returns like other records. If so, its
     /// requests and responses support this type, even if [`ProviderInfo::types`] does not contain
     /// it.

@@ -17,9 +17,9 @@ pub(super) mod volcengine;
 
 use crate::rest::request::ApiRequest;
 use crate::rest::text::hex;
+use dynflare_core::Timestamp;
 use dynflare_net::BaseUrl;
 use itertools::Itertools;
-use jiff::Timestamp;
 use ring::{digest, hmac};
 
 /// HMAC-SHA-256 (RFC 2104).
@@ -43,10 +43,10 @@ pub(super) fn sha256_hex(octets: &[u8]) -> String {
 }
 
 /// Formats a time in UTC with a `strftime` pattern.
-pub(super) fn format_time(now: u64, pattern: &str) -> String {
-    let time = i64::try_from(now)
+pub(super) fn format_time(now: Timestamp, pattern: &str) -> String {
+    let time = i64::try_from(now.as_secs())
         .ok()
-        .and_then(|now| Timestamp::from_second(now).ok())
+        .and_then(|now| jiff::Timestamp::from_second(now).ok())
         .unwrap_or_default();
     time.strftime(pattern).to_string()
 }
@@ -110,7 +110,10 @@ mod tests {
 
     #[test]
     fn times_digests_and_queries_have_the_expected_format() {
-        assert_eq!(format_time(1_779_408_000, "%Y%m%dT%H%M%SZ"), "20260522T000000Z");
+        assert_eq!(
+            format_time(Timestamp::from_secs(1_779_408_000), "%Y%m%dT%H%M%SZ"),
+            "20260522T000000Z"
+        );
         // FIPS 180-4, the empty message.
         assert_eq!(
             sha256_hex(b""),

@@ -8,6 +8,7 @@ use crate::address_notes::{advice, jobs};
 use crate::detection::DetectionReport;
 use crate::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_config::{Settings, StrandedRecord};
+use dynflare_core::Timestamp;
 use dynflare_core::address::Prefix;
 use dynflare_core::saved_state::SavedState;
 use dynflare_messages::record::RecordIdentity;
@@ -22,7 +23,7 @@ pub fn take_warnings(
     settings: &Settings,
     state: &mut SavedState,
     detections: &[Arc<DetectionReport>],
-    now: u64,
+    now: Timestamp,
 ) -> Vec<HistoryEvent> {
     let mut warnings = Vec::new();
     for records in settings.stranded_records(state).into_values() {

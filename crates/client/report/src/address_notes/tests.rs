@@ -38,7 +38,11 @@ fn key(name: &str) -> AccountRrSetKey {
 fn written(names: &[&str]) -> SavedState {
     let mut state = SavedState::default();
     for name in names {
-        state.note_published(&key(name), &["2001:db8::1".to_owned()], 1_800_000_000);
+        state.note_published(
+            &key(name),
+            &["2001:db8::1".to_owned()],
+            Timestamp::from_secs(1_800_000_000),
+        );
     }
     state
 }
@@ -64,7 +68,11 @@ fn a_written_record_only_gets_a_note_if_the_whole_configuration_lacks_it() {
 #[test]
 fn a_record_that_was_correct_from_the_start_is_not_called_written() {
     let mut state = SavedState::default();
-    state.note_published(&key("home"), &["2001:db8::2".to_owned()], 1_800_000_000);
+    state.note_published(
+        &key("home"),
+        &["2001:db8::2".to_owned()],
+        Timestamp::from_secs(1_800_000_000),
+    );
 
     let message = group::NoteGroup::all(&notes(&state, &in_file(&[IPV4])))[0].message();
     assert!(message.ends_with("was last seen as 2001:db8::2"), "{message}");
@@ -75,7 +83,7 @@ fn the_headline_counts_records_if_their_name_is_still_configured() {
     let mut state = written(&["home"]);
     let mut policy = key("mail");
     policy.key.rtype = RecordType::Txt;
-    state.note_published(&policy, &["v=spf1 -all".to_owned()], 1_800_000_000);
+    state.note_published(&policy, &["v=spf1 -all".to_owned()], Timestamp::from_secs(1_800_000_000));
 
     let notes = notes(&state, &in_file(&[IPV4]));
     assert_eq!(notes.len(), 2);
@@ -89,7 +97,11 @@ fn the_headline_counts_records_if_their_name_is_still_configured() {
 fn a_record_whose_account_was_renamed_gets_one_note() {
     let mut state = written(&["home"]);
     let renamed = AccountRrSetKey { account: "work".into(), ..key("home") };
-    state.note_published(&renamed, &["2001:db8::2".to_owned()], 1_800_000_001);
+    state.note_published(
+        &renamed,
+        &["2001:db8::2".to_owned()],
+        Timestamp::from_secs(1_800_000_001),
+    );
 
     let notes = notes(&state, &in_file(&[IPV4]));
     assert_eq!(notes.into_iter().map(|note| note.values).collect_vec(), [["2001:db8::2"]]);
@@ -131,7 +143,11 @@ fn a_removal_that_only_the_history_has_counts_as_kept() {
     let removed = vec![RecordIdentity::from(&key("home"))];
     let task =
         HistoryEventDetails::Task { summary: "removed".into(), records: Vec::new(), removed };
-    assert!(History::open(folder.path()).extend(&[HistoryEvent::new(1, None, task)]).is_none());
+    assert!(
+        History::open(folder.path())
+            .extend(&[HistoryEvent::new(Timestamp::from_secs(1), None, task)])
+            .is_none()
+    );
 
     let (mut state, settings) = (written(&["home", "nas"]), in_file(&[IPV4]));
     saving::note_earlier_removals(&mut state, &settings, Some(folder.path()));

@@ -4,6 +4,7 @@
 use crate::event::RecordEvent;
 use crate::history_event::{HistoryEvent, HistoryEventDetails};
 use crate::words::clean_all;
+use dynflare_core::Timestamp;
 use dynflare_core::saved_state::{PastChange, SavedState};
 use dynflare_messages::clean::Cleaner;
 
@@ -13,7 +14,7 @@ use dynflare_messages::clean::Cleaner;
 pub fn unreported_changes(
     event: &RecordEvent,
     state: &mut SavedState,
-    now: u64,
+    now: Timestamp,
     cleaner: &Cleaner,
 ) -> Vec<HistoryEvent> {
     let mut changes = state.take_unreported_changes(&event.account_rrset_key());

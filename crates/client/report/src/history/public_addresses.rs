@@ -8,6 +8,7 @@ use crate::detection::DetectionReport;
 use crate::event::RecordEvent;
 use crate::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_config::{RecordSettings, Settings};
+use dynflare_core::Timestamp;
 use dynflare_core::quorum::AddressPart;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::{PublicAddress, SavedState};
@@ -17,8 +18,8 @@ use std::sync::Arc;
 /// What an update check has found.
 #[derive(Clone, Copy)]
 pub struct CheckResults<'a> {
-    /// When it began, in seconds since 1970-01-01 UTC.
-    pub started: u64,
+    /// When it began.
+    pub started: Timestamp,
     /// Its votes.
     pub detections: &'a [Arc<DetectionReport>],
     /// The outcomes of the records, as far as they have arrived.

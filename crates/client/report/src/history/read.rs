@@ -2,6 +2,7 @@
 
 use crate::history::{FILE_NAME, MAX_READ_SIZE, ROTATED_FILES};
 use crate::history_event::{HistoryEvent, HistoryEventDetails};
+use dynflare_core::Timestamp;
 use dynflare_core::failure::problem::ProblemKey;
 use dynflare_net::files::atomic_file::{open_regular, read_at_most};
 use dynflare_net::files::rotating_file::rotated_path;
@@ -73,7 +74,7 @@ pub fn read_each(folder: &Path, mut receive: impl FnMut(HistoryEvent)) -> io::Re
 
 /// Two processes that share the state can both see a problem end. And a process that is killed
 /// after saving the event leaves the problem in the state for the next one.
-fn is_repeated_problem(event: &HistoryEvent, seen: &mut BTreeSet<(ProblemKey, u64)>) -> bool {
+fn is_repeated_problem(event: &HistoryEvent, seen: &mut BTreeSet<(ProblemKey, Timestamp)>) -> bool {
     let (HistoryEventDetails::Problem { since, .. }, Some(key)) = (&event.details, &event.key)
     else {
         return false;

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::history_event::{HistoryEventDetails, StoredBallot};
+use dynflare_core::Timestamp;
 use dynflare_messages::record::RecordIdentity;
 use std::fs;
 use tempfile::TempDir;
@@ -20,10 +21,15 @@ fn saved_text(folder: &Path) -> String {
 }
 
 fn saved_times(folder: &Path) -> Vec<u64> {
-    read(folder).expect("the history can be read").events.iter().map(|event| event.at).collect()
+    read(folder)
+        .expect("the history can be read")
+        .events
+        .iter()
+        .map(|event| event.at.as_secs())
+        .collect()
 }
 
-fn event(at: u64) -> HistoryEvent {
+fn event(at: Timestamp) -> HistoryEvent {
     let record = RecordIdentity {
         account: "cloudflare".into(),
         name: "home.example.org".into(),
@@ -45,7 +51,12 @@ fn a_change_that_the_next_run_finds_at_the_provider_is_read_once() {
     let found = event;
     assert!(
         History::open(&folder)
-            .extend([written(1), found(300), written(600), written(900)])
+            .extend([
+                written(Timestamp::from_secs(1)),
+                found(Timestamp::from_secs(300)),
+                written(Timestamp::from_secs(600)),
+                written(Timestamp::from_secs(900))
+            ])
             .is_none()
     );
     assert_eq!(saved_times(&folder), [1, 600, 900], "a record can be corrected several times");
@@ -58,10 +69,20 @@ fn events_are_read_in_the_order_in_which_they_were_written() {
     assert!(!folder.exists(), "opening creates no folder");
     assert_eq!(read(&folder).expect("a missing history is empty"), HistoryContents::default());
     for at in [1, 2, 3] {
-        assert!(history.extend([event(at)]).is_none());
+        assert!(history.extend([event(Timestamp::from_secs(at))]).is_none());
     }
     let history = read(&folder).expect("the history can be read");
-    assert_eq!(history, HistoryContents { events: vec![event(1), event(2), event(3)], skipped: 0 });
+    assert_eq!(
+        history,
+        HistoryContents {
+            events: vec![
+                event(Timestamp::from_secs(1)),
+                event(Timestamp::from_secs(2)),
+                event(Timestamp::from_secs(3))
+            ],
+            skipped: 0
+        }
+    );
     let first = r#"{"at":1,"record":{"account":"cloudflare","name":"home.example.org","type":"A"},"kind":"changed","from":["192.0.2.1"],"to":["203.0.113.7"]}"#;
     assert_eq!(saved_text(&folder).lines().next(), Some(first));
 }
@@ -71,7 +92,7 @@ fn events_are_read_in_the_order_in_which_they_were_written() {
 fn only_the_owner_can_read_the_history() {
     use std::os::unix::fs::PermissionsExt;
     let (_parent, folder) = missing_folder();
-    History::open(&folder).extend([event(1)]);
+    History::open(&folder).extend([event(Timestamp::from_secs(1))]);
     let mode =
         |path: &Path| fs::metadata(path).expect("the path exists").permissions().mode() & 0o777;
     assert_eq!((mode(&folder), mode(&folder.join(FILE_NAME))), (0o700, 0o600));
@@ -81,8 +102,8 @@ fn only_the_owner_can_read_the_history() {
 fn the_next_write_removes_an_incomplete_line() {
     let (_parent, folder) = missing_folder();
     let mut history = History::open(&folder);
-    history.extend([event(1)]);
-    history.extend([event(2)]);
+    history.extend([event(Timestamp::from_secs(1))]);
+    history.extend([event(Timestamp::from_secs(2))]);
     let complete = saved_text(&folder);
     let second = complete.find('\n').expect("two lines") + 1;
     for length in second..=complete.len() {
@@ -90,7 +111,7 @@ fn the_next_write_removes_an_incomplete_line() {
         // A line is complete if only its line break is missing.
         let expected = if length + 1 >= complete.len() { vec![1, 2] } else { vec![1] };
         assert_eq!(saved_times(&folder), expected, "before the repair, cut at {length}");
-        assert!(History::open(&folder).extend([event(3)]).is_none());
+        assert!(History::open(&folder).extend([event(Timestamp::from_secs(3))]).is_none());
         assert_eq!(saved_times(&folder), [expected, vec![3]].concat(), "cut at {length}");
         assert_eq!(read(&folder).expect("the history can be read").skipped, 0, "cut at {length}");
     }
@@ -102,7 +123,7 @@ fn a_large_history_is_rotated_and_read_from_all_its_files() {
     let mut history = History::open(&folder);
     history.policy.max_size = 1000;
     for at in 0..100 {
-        assert!(history.extend([event(at)]).is_none());
+        assert!(history.extend([event(Timestamp::from_secs(at))]).is_none());
     }
     let times = saved_times(&folder);
     assert_eq!(times.last(), Some(&99));
@@ -116,11 +137,11 @@ fn a_large_history_is_rotated_and_read_from_all_its_files() {
 fn invalid_lines_are_skipped_and_counted() {
     let (_parent, folder) = missing_folder();
     let mut history = History::open(&folder);
-    history.extend([event(1)]);
+    history.extend([event(Timestamp::from_secs(1))]);
     let mut text = saved_text(&folder);
     text.push_str("{\"at\":5,\"kind\":\"of another version\"}\n\u{0}\u{0}\n");
     fs::write(folder.join(FILE_NAME), text).expect("the file can be written");
-    history.extend([event(2)]);
+    history.extend([event(Timestamp::from_secs(2))]);
     assert_eq!(saved_times(&folder), [1, 2]);
     assert_eq!(read(&folder).expect("the history can be read").skipped, 2);
 }
@@ -132,22 +153,28 @@ fn a_failed_write_causes_one_warning_and_is_repeated() {
     let blocker = folder.join(FILE_NAME);
     fs::create_dir_all(&blocker).expect("a folder");
     let mut history = History::open(&folder);
-    let warning = history.extend([event(1)]).expect("a warning");
+    let warning = history.extend([event(Timestamp::from_secs(1))]).expect("a warning");
     assert!(warning.to_string().starts_with("cannot save the history to "), "{warning}");
-    assert!(history.extend([event(2)]).is_none(), "only the first error causes a warning");
+    assert!(
+        history.extend([event(Timestamp::from_secs(2))]).is_none(),
+        "only the first error causes a warning"
+    );
     fs::remove_dir(&blocker).expect("the path can be deleted");
-    assert!(history.extend([event(3)]).is_none());
+    assert!(history.extend([event(Timestamp::from_secs(3))]).is_none());
     assert_eq!(saved_times(&folder), [1, 2, 3]);
     fs::remove_file(&blocker).expect("the path can be deleted");
     fs::create_dir(&blocker).expect("a folder");
-    assert!(history.extend([event(4)]).is_some(), "a new error causes another warning");
+    assert!(
+        history.extend([event(Timestamp::from_secs(4))]).is_some(),
+        "a new error causes another warning"
+    );
 }
 
 #[test]
 fn an_unusable_directory_is_only_reported_by_the_state_file() {
     let (_parent, folder) = missing_folder();
     fs::write(&folder, "a file where the directory should be").expect("the file can be written");
-    assert!(History::open(&folder).extend([event(1)]).is_none());
+    assert!(History::open(&folder).extend([event(Timestamp::from_secs(1))]).is_none());
 }
 
 #[test]
@@ -156,11 +183,11 @@ fn a_limited_number_of_lines_waits_for_the_next_write() {
     fs::write(&folder, "a file where the directory should be").expect("the file can be written");
     let mut history = History::open(&folder);
     for at in 0..1000 {
-        history.extend([event(at)]);
+        history.extend([event(Timestamp::from_secs(at))]);
     }
     assert_eq!(history.pending.len(), MAX_PENDING);
     fs::remove_file(&folder).expect("the path can be deleted");
-    history.extend([event(1000)]);
+    history.extend([event(Timestamp::from_secs(1000))]);
     assert_eq!(saved_times(&folder).first(), Some(&(1000 - MAX_PENDING as u64)));
 }
 
@@ -171,7 +198,7 @@ fn many_events_at_once_are_written_completely() {
     assert!(history.extend(Vec::<HistoryEvent>::new()).is_none());
     assert!(!folder.join(FILE_NAME).exists(), "no file is created without events");
     let count = MAX_PENDING as u64 * 2;
-    assert!(history.extend((0..count).map(event)).is_none());
+    assert!(history.extend((0..count).map(Timestamp::from_secs).map(event)).is_none());
     assert_eq!(saved_times(&folder), (0..count).collect::<Vec<_>>());
 }
 
@@ -184,7 +211,9 @@ fn concurrent_writers_lose_no_events() {
             std::thread::spawn(move || {
                 let mut history = History::open(&path);
                 for at in 0..50 {
-                    assert!(history.extend([event(writer * 50 + at)]).is_none());
+                    assert!(
+                        history.extend([event(Timestamp::from_secs(writer * 50 + at))]).is_none()
+                    );
                 }
             })
         })
@@ -209,9 +238,9 @@ fn many_changes_at_once_are_read_completely() {
         took_ms: Some(123),
     };
     let changed = |at| HistoryEvent { ballots: (0..5).map(ballot).collect(), ..event(at) };
-    assert!(history.extend((0..20_000).map(changed)).is_none());
+    assert!(history.extend((0..20_000).map(Timestamp::from_secs).map(changed)).is_none());
     assert!(fs::metadata(folder.join(FILE_NAME)).expect("the file").len() > MAX_SIZE * 8);
-    assert!(history.extend([changed(20_000)]).is_none());
+    assert!(history.extend([changed(Timestamp::from_secs(20_000))]).is_none());
     assert!(saved_times(&folder).into_iter().eq(0..=20_000), "the history is complete");
 }
 
@@ -227,11 +256,17 @@ fn a_change_that_was_saved_twice_is_read_once() {
         took_ms: None,
     };
     // Other clients can cause the same change twice in a second.
-    let complete = HistoryEvent { ballots: vec![ballot], ..event(1) };
-    let saved = [complete.clone(), complete.clone(), event(1), event(2), event(2)];
+    let complete = HistoryEvent { ballots: vec![ballot], ..event(Timestamp::from_secs(1)) };
+    let saved = [
+        complete.clone(),
+        complete.clone(),
+        event(Timestamp::from_secs(1)),
+        event(Timestamp::from_secs(2)),
+        event(Timestamp::from_secs(2)),
+    ];
     assert!(history.extend(&saved).is_none());
     let events = read(&folder).expect("the history can be read").events;
-    assert_eq!(events, [complete.clone(), complete, event(2)]);
+    assert_eq!(events, [complete.clone(), complete, event(Timestamp::from_secs(2))]);
 }
 
 #[test]
@@ -251,8 +286,9 @@ fn a_change_to_the_same_address_is_kept_if_it_has_replaced_another_one() {
     };
 
     // A task saves its change without the answers of the sources.
-    let by_check = HistoryEvent { ballots: vec![ballot], ..change(1, "203.0.113.5") };
-    let saved = [by_check, change(2, "198.51.100.9")];
+    let by_check =
+        HistoryEvent { ballots: vec![ballot], ..change(Timestamp::from_secs(1), "203.0.113.5") };
+    let saved = [by_check, change(Timestamp::from_secs(2), "198.51.100.9")];
     assert!(History::open(&folder).extend(&saved).is_none());
     assert_eq!(read(&folder).expect("the history can be read").events, saved);
 }
@@ -263,7 +299,7 @@ fn an_event_of_a_newer_version_without_a_line_break_is_kept() {
     fs::create_dir_all(&folder).expect("a folder");
     fs::write(folder.join(FILE_NAME), "{\"at\":5,\"kind\":\"new\"}")
         .expect("the file can be written");
-    assert!(History::open(&folder).extend([event(6)]).is_none());
+    assert!(History::open(&folder).extend([event(Timestamp::from_secs(6))]).is_none());
     assert_eq!(saved_text(&folder).lines().next(), Some("{\"at\":5,\"kind\":\"new\"}"));
     assert_eq!(saved_times(&folder), [6]);
 }

@@ -9,14 +9,14 @@ mod record_changes;
 use crate::history_entries::ShownEvents;
 use crate::history_event::{HistoryEvent, HistoryEventDetails};
 use crate::status::DaemonStatus;
+use dynflare_core::Timestamp;
 use dynflare_core::address::Family;
 use dynflare_messages::record::RecordIdentity;
 use record_changes::{AddressChange, network, unrelated_records};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
-/// The time during which the connection has had an address. Times are in seconds since 1970-01-01
-/// UTC.
+/// The time during which the connection has had an address.
 #[derive(Debug)]
 pub struct AddressPeriod<'a> {
     /// The address.
@@ -24,9 +24,9 @@ pub struct AddressPeriod<'a> {
     /// The uplink. `None` stands for the default route.
     pub uplink: Option<&'a str>,
     /// When a check has first seen it.
-    pub start: u64,
+    pub start: Timestamp,
     /// `None` if the connection still has it.
-    pub end: Option<u64>,
+    pub end: Option<Timestamp>,
     /// The address that the connection had before, if this one is known to be a change.
     pub previous: Option<IpAddr>,
     /// Whether the previous address has its own period.
@@ -154,7 +154,7 @@ impl<'a> Periods<'a> {
     }
 
     /// Returns whether the address had a period without an end.
-    fn end(&mut self, address: IpAddr, at: u64) -> bool {
+    fn end(&mut self, address: IpAddr, at: Timestamp) -> bool {
         self.replaced.insert(network(address));
         let Some(index) = self.open_index(address) else { return false };
 

@@ -8,6 +8,7 @@ use crate::history_entries::{
     HistoryProblem, MAX_DETAILS, ONE_CHECK, ProblemCause, ProblemState, ShownEvents,
 };
 use crate::history_event::{HistoryEvent, HistoryEventDetails, ProblemEnd};
+use dynflare_core::Timestamp;
 use dynflare_messages::record::RecordIdentity;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -36,7 +37,9 @@ pub(super) fn list_problems<'a>(
     let mut problems: Vec<HistoryProblem<'a>> = Vec::new();
     for failure in failures {
         match problems.last_mut() {
-            Some(last) if failure.time.start - last.time.start < ONE_CHECK => add(last, failure),
+            Some(last) if failure.time.start.since(last.time.start) < ONE_CHECK => {
+                add(last, failure);
+            }
             _ => problems.push(failure),
         }
     }
@@ -128,7 +131,7 @@ fn start_failure(position: usize, alarm: &HistoryEvent) -> HistoryProblem<'_> {
 
 fn end_failure<'a>(
     failure: HistoryProblem<'a>,
-    since: u64,
+    since: Timestamp,
     end: &HistoryEvent,
 ) -> HistoryProblem<'a> {
     let reason = match end.details {

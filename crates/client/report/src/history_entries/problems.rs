@@ -5,6 +5,7 @@ use crate::history_entries::{ShownEvents, older_alarms};
 use crate::history_event::{HistoryEvent, HistoryEventDetails, ProblemEnd, end_clause};
 use crate::status::{DaemonStatus, ProblemStatus, RecordCondition};
 use crate::words::format_rounded_duration;
+use dynflare_core::Timestamp;
 use dynflare_core::failure::problem::{ProblemKey, ProblemStage};
 use itertools::Itertools as _;
 use std::borrow::Cow;
@@ -62,9 +63,8 @@ impl<'a> ProblemCause<'a> {
 
 /// One problem.
 pub struct HistoryProblem<'a> {
-    /// From its start to its end, or to the last time at which it is known to have lasted, in
-    /// seconds since 1970-01-01 UTC.
-    pub time: Range<u64>,
+    /// From its start to its end, or to the last time at which it is known to have lasted.
+    pub time: Range<Timestamp>,
     /// Whether it is over.
     pub state: ProblemState,
     /// Whether it has only just begun, and will leave no entry if it ends now.
@@ -108,7 +108,7 @@ impl<'a> HistoryProblem<'a> {
     }
 
     /// A problem of the saved state, as far as it has lasted until `end`.
-    fn of_status(saved: &'a ProblemStatus, state: ProblemState, end: u64) -> Self {
+    fn of_status(saved: &'a ProblemStatus, state: ProblemState, end: Timestamp) -> Self {
         let ProblemStatus { key, problem } = saved;
         let text = &problem.text;
         Self {
@@ -139,7 +139,7 @@ impl<'a> HistoryProblem<'a> {
                 "updates of unlisted hostnames have been failing",
             ),
         };
-        let duration = format_rounded_duration(self.time.end.saturating_sub(self.time.start));
+        let duration = format_rounded_duration(self.time.end.since(self.time.start));
 
         match self.state {
             ProblemState::Lasts => format!("{present} for {duration}"),
@@ -180,7 +180,7 @@ impl<'a> HistoryProblem<'a> {
 pub(super) fn list_problems<'a>(
     events: &'a [HistoryEvent],
     status: &'a DaemonStatus,
-    now: u64,
+    now: Timestamp,
     shown: &mut ShownEvents,
 ) -> Vec<HistoryProblem<'a>> {
     let mut problems = Vec::new();
@@ -220,7 +220,7 @@ pub(super) fn is_plain_end(event: &HistoryEvent) -> bool {
 fn list_open<'a>(
     open: impl Iterator<Item = &'a ProblemStatus>,
     status: &'a DaemonStatus,
-    now: u64,
+    now: Timestamp,
 ) -> Vec<HistoryProblem<'a>> {
     let lasting = lasting_problems(status);
 

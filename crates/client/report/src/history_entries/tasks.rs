@@ -7,14 +7,14 @@
 use crate::history_entries::{ONE_CHECK, ShownEvents};
 use crate::history_event::{HistoryEvent, HistoryEventDetails};
 use crate::words::join_some;
+use dynflare_core::Timestamp;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
 /// The events of one task.
 pub struct HistoryTask<'a> {
-    /// In seconds since 1970-01-01 UTC.
-    pub(super) at: u64,
+    pub(super) at: Timestamp,
     /// The position of its first summary among the events.
     pub(super) position: usize,
     /// The summaries, one for each hostname.
@@ -41,7 +41,7 @@ impl<'a> HistoryTask<'a> {
             let event = &events[*position];
             let is_change = event.details.is_changed() || event.details.is_options();
             let is_in_time =
-                event.at == at || (at.abs_diff(event.at) <= ONE_CHECK && !event.has_vote());
+                event.at == at || (at.distance(event.at) <= ONE_CHECK && !event.has_vote());
             is_change && is_in_time && event.records().any(|record| records.contains(record))
         };
         let positions = earlier.filter(is_own).collect_vec();

@@ -3,6 +3,7 @@
 use super::*;
 use crate::history_event::{HistoryEventDetails, ProblemEnd};
 use crate::status::{ProblemStatus, RecordState, RecordStatus};
+use dynflare_core::Timestamp;
 use dynflare_core::failure::problem::{OpenProblem, ProblemKey, ProblemStage, ProblemText};
 use dynflare_messages::record::RecordIdentity;
 use std::num::NonZeroU64;
@@ -10,7 +11,7 @@ use std::num::NonZeroU64;
 const OLD: &str = "203.0.113.7";
 const NEW: &str = "203.0.113.8";
 const NO_IPV4: &str = "cannot reach the Internet over IPv4";
-const NOW: u64 = 100_000;
+const NOW: Timestamp = Timestamp::from_secs(100_000);
 
 /// Reads `a A`.
 fn record(text: &str) -> RecordIdentity {
@@ -18,7 +19,7 @@ fn record(text: &str) -> RecordIdentity {
     RecordIdentity { account: "cloudflare".into(), name: name.into(), rtype: rtype.into() }
 }
 
-fn address(at: u64, previous: Option<&str>, address: &str) -> HistoryEvent {
+fn address(at: Timestamp, previous: Option<&str>, address: &str) -> HistoryEvent {
     let parse = |text: &str| text.parse().expect("an address");
     let details = HistoryEventDetails::Address {
         address: parse(address),
@@ -28,27 +29,27 @@ fn address(at: u64, previous: Option<&str>, address: &str) -> HistoryEvent {
     HistoryEvent::new(at, None, details)
 }
 
-fn change(of: &str, at: u64, from: &[&str], to: &str) -> HistoryEvent {
+fn change(of: &str, at: Timestamp, from: &[&str], to: &str) -> HistoryEvent {
     let from = Some(from.iter().map(|value| (*value).to_owned()).collect());
     HistoryEvent::new(at, record(of), HistoryEventDetails::Changed { from, to: vec![to.into()] })
 }
 
-fn alarm(of: &str, since: u64, cause: &str) -> HistoryEvent {
+fn alarm(of: &str, since: Timestamp, cause: &str) -> HistoryEvent {
     let details = HistoryEventDetails::Failing { times: 3, since, cause: cause.into(), hint: None };
-    HistoryEvent::new(since + 120, record(of), details)
+    HistoryEvent::new(since.plus(120), record(of), details)
 }
 
-fn lost_address(of: &str, at: u64) -> HistoryEvent {
+fn lost_address(of: &str, at: Timestamp) -> HistoryEvent {
     let details = HistoryEventDetails::warning(format!("probably outdated: {NO_IPV4}"), None);
     HistoryEvent { short_cause: Some(NO_IPV4.into()), ..HistoryEvent::new(at, record(of), details) }
 }
 
-fn recovery(of: &str, since: u64, at: u64) -> HistoryEvent {
+fn recovery(of: &str, since: Timestamp, at: Timestamp) -> HistoryEvent {
     let details = HistoryEventDetails::Recovered { since, skipped: false, left_alone: false };
     HistoryEvent::new(at, record(of), details)
 }
 
-fn end(of: &str, since: u64, at: u64, reason: ProblemEnd) -> HistoryEvent {
+fn end(of: &str, since: Timestamp, at: Timestamp, reason: ProblemEnd) -> HistoryEvent {
     HistoryEvent::new(at, record(of), HistoryEventDetails::Ended { since, reason })
 }
 
@@ -56,7 +57,7 @@ fn end(of: &str, since: u64, at: u64, reason: ProblemEnd) -> HistoryEvent {
 fn lines_with(status: &DaemonStatus, events: &[HistoryEvent]) -> Vec<String> {
     let entries = history_entries(events, status, EntryScope::All, NOW);
     let line = |entry: &HistoryEntry<'_>| {
-        format!("{} {}", entry.start(), entry.sentence(HistoryEvent::sentence))
+        format!("{} {}", entry.start().as_secs(), entry.sentence(HistoryEvent::sentence))
     };
     entries.iter().map(line).collect()
 }
@@ -68,7 +69,7 @@ fn lines(events: &[HistoryEvent]) -> Vec<String> {
 const LINE: ProblemKey = ProblemKey::Connection { uplink: None };
 
 /// An outage that has had its alarm.
-fn outage(since: u64, last_seen: u64) -> OpenProblem {
+fn outage(since: Timestamp, last_seen: Timestamp) -> OpenProblem {
     let mut problem = OpenProblem::default();
     (problem.since, problem.last_seen) = (since, last_seen);
     problem.text = ProblemText { cause: NO_IPV4.into(), ..ProblemText::default() };
@@ -76,7 +77,7 @@ fn outage(since: u64, last_seen: u64) -> OpenProblem {
     problem
 }
 
-fn end_of_outage(since: u64, at: u64) -> HistoryEvent {
+fn end_of_outage(since: Timestamp, at: Timestamp) -> HistoryEvent {
     let mut problem = outage(since, at);
     problem.hostnames.insert("a".into());
     problem.end = Some(ProblemEnd::Resolved);
@@ -94,17 +95,26 @@ fn a_problem_has_one_entry_from_the_status_and_later_from_its_event() {
     };
     let status = DaemonStatus {
         records: vec![failing],
-        open_problems: vec![ProblemStatus { key: LINE, problem: outage(500, 900) }],
+        open_problems: vec![ProblemStatus {
+            key: LINE,
+            problem: outage(Timestamp::from_secs(500), Timestamp::from_secs(900)),
+        }],
         ..DaemonStatus::default()
     };
-    let mut events = vec![HistoryEvent { key: Some(LINE), ..alarm("a A", 600, "older words") }];
+    let mut events = vec![HistoryEvent {
+        key: Some(LINE),
+        ..alarm("a A", Timestamp::from_secs(600), "older words")
+    }];
     assert_eq!(
         lines_with(&status, &events),
         [format!("500 a: updates have been failing for 27 hours: {NO_IPV4}")]
     );
 
     // The status can be a moment older than the history.
-    events.extend([end_of_outage(500, 2_900), recovery("a A", 600, 2_900)]);
+    events.extend([
+        end_of_outage(Timestamp::from_secs(500), Timestamp::from_secs(2_900)),
+        recovery("a A", Timestamp::from_secs(600), Timestamp::from_secs(2_900)),
+    ]);
     let ended = [format!("500 a: updates failed for 40 minutes: {NO_IPV4}")];
     assert_eq!(lines_with(&status, &events), ended);
     assert_eq!(lines(&events), ended);
@@ -115,21 +125,24 @@ fn a_problem_has_one_entry_from_the_status_and_later_from_its_event() {
 
 #[test]
 fn an_alarm_from_before_an_upgrade_adds_no_entry_to_its_problem() {
-    let events =
-        [alarm("a A", 600, NO_IPV4), end_of_outage(600, 3_000), recovery("a A", 600, 3_000)];
+    let events = [
+        alarm("a A", Timestamp::from_secs(600), NO_IPV4),
+        end_of_outage(Timestamp::from_secs(600), Timestamp::from_secs(3_000)),
+        recovery("a A", Timestamp::from_secs(600), Timestamp::from_secs(3_000)),
+    ];
     assert_eq!(lines(&events), [format!("600 a: updates failed for 40 minutes: {NO_IPV4}")]);
 }
 
 #[test]
 fn the_older_alarms_of_one_minute_are_one_problem_from_its_first_check() {
     let events = [
-        alarm("only-ipv4 A", 600, NO_IPV4),
-        lost_address("dual A", 1_800),
-        address(3_000, Some(OLD), NEW),
-        end("dual A", 600, 3_000, ProblemEnd::Resolved),
-        change("dual A", 3_000, &[OLD], NEW),
-        change("only-ipv4 A", 3_000, &[OLD], NEW),
-        recovery("only-ipv4 A", 600, 3_000),
+        alarm("only-ipv4 A", Timestamp::from_secs(600), NO_IPV4),
+        lost_address("dual A", Timestamp::from_secs(1_800)),
+        address(Timestamp::from_secs(3_000), Some(OLD), NEW),
+        end("dual A", Timestamp::from_secs(600), Timestamp::from_secs(3_000), ProblemEnd::Resolved),
+        change("dual A", Timestamp::from_secs(3_000), &[OLD], NEW),
+        change("only-ipv4 A", Timestamp::from_secs(3_000), &[OLD], NEW),
+        recovery("only-ipv4 A", Timestamp::from_secs(600), Timestamp::from_secs(3_000)),
     ];
     assert_eq!(
         lines(&events),
@@ -143,10 +156,10 @@ fn the_older_alarms_of_one_minute_are_one_problem_from_its_first_check() {
 #[test]
 fn older_alarms_that_start_in_different_minutes_are_not_joined() {
     let events = [
-        alarm("a A", 0, NO_IPV4),
-        alarm("b AAAA", 100, "no token"),
-        recovery("b AAAA", 100, 2_500),
-        recovery("a A", 0, 2_700),
+        alarm("a A", Timestamp::EPOCH, NO_IPV4),
+        alarm("b AAAA", Timestamp::from_secs(100), "no token"),
+        recovery("b AAAA", Timestamp::from_secs(100), Timestamp::from_secs(2_500)),
+        recovery("a A", Timestamp::EPOCH, Timestamp::from_secs(2_700)),
     ];
     assert_eq!(
         lines(&events),
@@ -159,13 +172,19 @@ fn older_alarms_that_start_in_different_minutes_are_not_joined() {
 
 #[test]
 fn a_pause_ends_a_problem_only_for_its_hostname() {
-    let paused = [alarm("a A", 0, "no token"), end("a A", 0, 600, ProblemEnd::Paused)];
+    let paused = [
+        alarm("a A", Timestamp::EPOCH, "no token"),
+        end("a A", Timestamp::EPOCH, Timestamp::from_secs(600), ProblemEnd::Paused),
+    ];
     assert_eq!(
         lines(&paused),
         ["0 a: updates failed for 10 minutes, until it was paused: no token"]
     );
 
-    let other = [alarm("b A", 0, "no token"), recovery("b A", 0, 1_800)];
+    let other = [
+        alarm("b A", Timestamp::EPOCH, "no token"),
+        recovery("b A", Timestamp::EPOCH, Timestamp::from_secs(1_800)),
+    ];
     assert_eq!(
         lines(&[paused, other].concat()),
         ["0 2 hostnames: updates failed for 30 minutes: no token"]
@@ -176,10 +195,13 @@ fn a_pause_ends_a_problem_only_for_its_hostname() {
 fn a_change_during_a_failure_has_the_time_of_its_check() {
     let outdated_for = NonZeroU64::new(1_560);
     let events = [
-        alarm("a A", 0, "it is down"),
-        address(3_900, Some(OLD), NEW),
-        change("a A", 5_460, &[OLD], NEW),
-        HistoryEvent { outdated_for, ..recovery("a A", 0, 5_460) },
+        alarm("a A", Timestamp::EPOCH, "it is down"),
+        address(Timestamp::from_secs(3_900), Some(OLD), NEW),
+        change("a A", Timestamp::from_secs(5_460), &[OLD], NEW),
+        HistoryEvent {
+            outdated_for,
+            ..recovery("a A", Timestamp::EPOCH, Timestamp::from_secs(5_460))
+        },
     ];
     assert_eq!(
         lines(&events),
@@ -194,8 +216,8 @@ fn a_change_during_a_failure_has_the_time_of_its_check() {
 
 #[test]
 fn both_alarms_of_another_job_are_one_problem() {
-    let first = alarm("a A", 0, "no token");
-    let second = HistoryEvent { at: 9_000, ..first.clone() };
+    let first = alarm("a A", Timestamp::EPOCH, "no token");
+    let second = HistoryEvent { at: Timestamp::from_secs(9_000), ..first.clone() };
     assert_eq!(lines(&[first, second]), ["0 a: updates failed: no token"]);
 }
 
@@ -204,11 +226,15 @@ fn tasks_within_one_second_keep_their_own_changes() {
     let task = |summary: &str, of| {
         let records = vec![record(of)];
         let summary = summary.to_owned();
-        HistoryEvent::new(0, None, HistoryEventDetails::Task { summary, records, removed: vec![] })
+        HistoryEvent::new(
+            Timestamp::EPOCH,
+            None,
+            HistoryEventDetails::Task { summary, records, removed: vec![] },
+        )
     };
     let events = [
-        address(0, None, OLD),
-        change("far A", 0, &["198.51.100.9"], OLD),
+        address(Timestamp::EPOCH, None, OLD),
+        change("far A", Timestamp::EPOCH, &["198.51.100.9"], OLD),
         task("added far", "far A"),
         task("removed far", "far A"),
         task("removed www", "www A"),
@@ -222,11 +248,11 @@ fn tasks_within_one_second_keep_their_own_changes() {
 #[test]
 fn neither_a_repaired_record_nor_a_second_job_starts_an_address() {
     let events = [
-        address(0, None, OLD),
-        change("a A", 100, &[], OLD),
-        change("b A", 200, &["198.51.100.9"], OLD),
-        address(300, Some(OLD), NEW),
-        address(400, Some(OLD), NEW),
+        address(Timestamp::EPOCH, None, OLD),
+        change("a A", Timestamp::from_secs(100), &[], OLD),
+        change("b A", Timestamp::from_secs(200), &["198.51.100.9"], OLD),
+        address(Timestamp::from_secs(300), Some(OLD), NEW),
+        address(Timestamp::from_secs(400), Some(OLD), NEW),
     ];
     assert_eq!(
         lines(&events),
@@ -242,9 +268,9 @@ fn neither_a_repaired_record_nor_a_second_job_starts_an_address() {
 #[test]
 fn the_changes_of_records_only_start_addresses_until_the_first_event() {
     let events = [
-        change("a A", 0, &["203.0.113.6"], OLD),
-        address(100, Some(OLD), NEW),
-        change("b A", 200, &["198.51.100.8"], "198.51.100.9"),
+        change("a A", Timestamp::EPOCH, &["203.0.113.6"], OLD),
+        address(Timestamp::from_secs(100), Some(OLD), NEW),
+        change("b A", Timestamp::from_secs(200), &["198.51.100.8"], "198.51.100.9"),
     ];
     assert_eq!(
         lines(&events),
@@ -259,10 +285,10 @@ fn the_changes_of_records_only_start_addresses_until_the_first_event() {
 #[test]
 fn two_jobs_with_different_sources_only_have_their_own_changes() {
     let events = [
-        address(0, None, OLD),
-        address(100, None, "198.51.100.1"),
-        address(200, Some(OLD), NEW),
-        address(300, Some("198.51.100.1"), "198.51.100.2"),
+        address(Timestamp::EPOCH, None, OLD),
+        address(Timestamp::from_secs(100), None, "198.51.100.1"),
+        address(Timestamp::from_secs(200), Some(OLD), NEW),
+        address(Timestamp::from_secs(300), Some("198.51.100.1"), "198.51.100.2"),
     ];
     assert_eq!(
         lines(&events),

@@ -5,6 +5,7 @@ use crate::history_entries::{
 };
 use crate::history_event::{HistoryEvent, HistoryEventDetails};
 use crate::words::{join_some, name_or_count, pluralize, public_address};
+use dynflare_core::Timestamp;
 use itertools::Itertools as _;
 use std::ops::Range;
 
@@ -32,7 +33,7 @@ impl HistoryEntry<'_> {
 }
 
 /// Says for how long the daemon was not running.
-pub fn describe_gap(time: &Range<u64>) -> String {
+pub fn describe_gap(time: &Range<Timestamp>) -> String {
     HistoryEventDetails::Gap { since: time.start }.sentence(time.end)
 }
 

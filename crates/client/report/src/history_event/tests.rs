@@ -10,7 +10,9 @@ fn every_kind_of_event_is_one_sentence() {
         name: "home.example.org".into(),
         rtype: "A".into(),
     };
-    let sentence = |details| HistoryEvent::new(10_000, Some(subject.clone()), details).sentence();
+    let sentence = |details| {
+        HistoryEvent::new(Timestamp::from_secs(10_000), Some(subject.clone()), details).sentence()
+    };
     let values =
         |values: &[&str]| values.iter().map(|value| (*value).to_owned()).collect::<Vec<_>>();
     let changed = |from: &[&str], to: &[&str]| {
@@ -31,7 +33,7 @@ fn every_kind_of_event_is_one_sentence() {
     assert_eq!(
         sentence(HistoryEventDetails::Failing {
             times: 3,
-            since: 9_280,
+            since: Timestamp::from_secs(9_280),
             cause: cause.clone(),
             hint: None
         }),
@@ -41,7 +43,7 @@ fn every_kind_of_event_is_one_sentence() {
     assert_eq!(
         sentence(HistoryEventDetails::Failing {
             times: 1,
-            since: 9_999,
+            since: Timestamp::from_secs(9_999),
             cause: cause.clone(),
             hint: None
         }),
@@ -49,13 +51,14 @@ fn every_kind_of_event_is_one_sentence() {
     );
     assert_eq!(
         sentence(HistoryEventDetails::Recovered {
-            since: 2_500,
+            since: Timestamp::from_secs(2_500),
             skipped: false,
             left_alone: false
         }),
         "home.example.org A at cloudflare: up to date again after 2 hours"
     );
-    let program = HistoryEvent::new(1, None, HistoryEventDetails::Config { cause });
+    let program =
+        HistoryEvent::new(Timestamp::from_secs(1), None, HistoryEventDetails::Config { cause });
     assert_eq!(
         program.sentence(),
         "the new configuration is invalid; the previous one stays active until a restart: \
@@ -68,9 +71,18 @@ fn events_can_be_serialized_and_parsed() {
     for details in [
         HistoryEventDetails::Changed { from: Some(Vec::new()), to: vec!["2001:db8::1".into()] },
         HistoryEventDetails::Changed { from: None, to: vec!["2001:db8::1".into()] },
-        HistoryEventDetails::Failing { times: 3, since: 5, cause: "why".into(), hint: None },
+        HistoryEventDetails::Failing {
+            times: 3,
+            since: Timestamp::from_secs(5),
+            cause: "why".into(),
+            hint: None,
+        },
         HistoryEventDetails::Refused { cause: "why".into(), hint: None },
-        HistoryEventDetails::Recovered { since: 5, skipped: false, left_alone: false },
+        HistoryEventDetails::Recovered {
+            since: Timestamp::from_secs(5),
+            skipped: false,
+            left_alone: false,
+        },
         HistoryEventDetails::Config { cause: "why".into() },
         HistoryEventDetails::ConfigRight,
     ] {
@@ -81,7 +93,10 @@ fn events_can_be_serialized_and_parsed() {
             said: "2001:db8::1".into(),
             took_ms: Some(84),
         };
-        let event = HistoryEvent { ballots: vec![ballot], ..HistoryEvent::new(7, None, details) };
+        let event = HistoryEvent {
+            ballots: vec![ballot],
+            ..HistoryEvent::new(Timestamp::from_secs(7), None, details)
+        };
         let text = serde_json::to_string(&event).expect("the event can be serialized");
         assert_eq!(
             serde_json::from_str::<HistoryEvent>(&text).expect("the event can be parsed"),

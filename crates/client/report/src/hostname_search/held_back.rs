@@ -6,6 +6,7 @@ use crate::history_event::{HistoryEvent, HistoryEventDetails};
 use crate::hostname_search::notes::{UnlistedNote, held_back_condition, held_back_note};
 use crate::hostname_search::{MAX_OFFERED, UnlistedHostname, record_list, short_adding_hint};
 use dynflare_config::{ClaimedNames, Settings};
+use dynflare_core::Timestamp;
 use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RrSetKey};
@@ -69,7 +70,7 @@ impl HeldBackNote {
 
     /// One warning for each of the first hostnames. They have the same cause and hint, so people
     /// get one message.
-    pub fn warnings(&self, now: u64) -> Vec<HistoryEvent> {
+    pub fn warnings(&self, now: Timestamp) -> Vec<HistoryEvent> {
         let count = self.hostnames.len();
         let hint = short_adding_hint(held_back_condition(count), count);
         let hint = hint.as_ref().unwrap_or(&self.note.hint).to_string();

@@ -10,6 +10,7 @@ use crate::words::{join_and, join_some, pluralize};
 use dynflare_config::Settings;
 use dynflare_config::following::FollowEffect;
 use dynflare_config::record::complete_notation;
+use dynflare_core::Timestamp;
 use dynflare_core::address::Family;
 use dynflare_core::failure::problem::ProblemKey;
 use dynflare_core::record::zone::ZoneQuery;
@@ -193,7 +194,7 @@ impl LeftBehindNote {
     }
 
     /// One warning for each record. They have the same cause and hint, so people get one message.
-    pub fn warnings(&self, now: u64) -> Vec<HistoryEvent> {
+    pub fn warnings(&self, now: Timestamp) -> Vec<HistoryEvent> {
         let hint = match short_adding_hint(&condition(self.count), self.count) {
             Some(short) => short.and(self.further_advice.as_str()),
             None => Hint::from(self.hint.as_str()),

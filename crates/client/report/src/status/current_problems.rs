@@ -6,6 +6,7 @@
 
 use crate::status::{DaemonStatus, RecordCondition, RecordStatus};
 use crate::words::group;
+use dynflare_core::Timestamp;
 use dynflare_core::failure::problem::{OpenProblem, OpenProblems, ProblemKey, ProblemStage};
 use dynflare_messages::explanation::Explanation;
 use dynflare_messages::hint::Hint;
@@ -51,8 +52,8 @@ pub struct CurrentProblem<'a> {
     pub key: Option<&'a ProblemKey>,
     /// The worst that it means for one of its records.
     pub severity: ProblemSeverity,
-    /// When it began, in seconds since 1970-01-01 UTC. `None` for a warning.
-    pub since: Option<u64>,
+    /// When it began. `None` for a warning.
+    pub since: Option<Timestamp>,
     /// Its records.
     pub records: Vec<&'a RecordStatus>,
     /// Its words. There is at least one cause, and there are more if the records need their own,

@@ -6,6 +6,7 @@ use crate::history_event::{HistoryEvent, HistoryEventDetails};
 use crate::status::{
     DaemonProblem, DaemonStatus, ProblemStatus, RecordState, RecordStatus, RoundStatus,
 };
+use dynflare_core::Timestamp;
 use dynflare_core::failure::incident::IncidentEntry;
 use dynflare_core::failure::problem::{GAP_TIME, ProblemKey};
 use dynflare_core::name::DomainName;
@@ -48,10 +49,10 @@ struct KnownRecord {
     /// Whether the values are from the saved state. They are then more recent than the history.
     is_saved: bool,
     /// When the record was last changed.
-    written: Option<u64>,
+    written: Option<Timestamp>,
     /// Whether the machine no longer has this address.
     left_over: bool,
-    left_over_since: Option<u64>,
+    left_over_since: Option<Timestamp>,
     last: Option<HistoryEvent>,
     incident: Option<IncidentEntry>,
     problem_keys: Vec<ProblemKey>,
@@ -158,11 +159,11 @@ impl LastRunRecords {
     }
 
     /// The records in the form of a running daemon. `at` is the time of the last run.
-    pub fn status(&self, at: Option<u64>) -> DaemonStatus {
+    pub fn status(&self, at: Option<Timestamp>) -> DaemonStatus {
         DaemonStatus {
             records: self.records.iter().map(|(record, known)| known.status(record)).collect(),
             round: at.map(|at| RoundStatus { at, ..RoundStatus::default() }),
-            healthy_until: u64::MAX,
+            healthy_until: Timestamp::MAX,
             problems: self.general_problems(at),
             open_problems: self.open_problems.clone(),
             ..DaemonStatus::default()
@@ -170,10 +171,10 @@ impl LastRunRecords {
     }
 
     /// The saved problems that concern no configured record. `at` is the time of the last run.
-    pub fn general_problems(&self, at: Option<u64>) -> Vec<DaemonProblem> {
+    pub fn general_problems(&self, at: Option<Timestamp>) -> Vec<DaemonProblem> {
         // If the user has turned discovery off, no run ends its problem.
         let is_current = |one: &&ProblemStatus| {
-            let age = at.map_or(0, |at| at.saturating_sub(one.problem.last_seen));
+            let age = at.map_or(0, |at| at.since(one.problem.last_seen));
             one.key != ProblemKey::Discovery || age <= GAP_TIME
         };
         let current = self.open_problems.iter().filter(is_current);
@@ -233,7 +234,10 @@ impl KnownRecord {
             values: Some(if self.details.skipped { Vec::new() } else { self.values.clone() }),
             state,
             right: cause.is_none(),
-            since: incident.map(|incident| incident.since).or(self.left_over_since).unwrap_or(0),
+            since: incident
+                .map(|incident| incident.since)
+                .or(self.left_over_since)
+                .unwrap_or_default(),
             cause,
             problem_keys: match self.usage {
                 RecordUsage::Active => self.problem_keys.clone(),

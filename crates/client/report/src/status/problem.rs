@@ -3,6 +3,7 @@
 use crate::status::{DaemonStatus, LeaseStatus};
 use crate::time_format::format_ago;
 use crate::words::join_some;
+use dynflare_core::Timestamp;
 use dynflare_core::failure::problem::{OpenProblem, ProblemKey};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::Hint;
@@ -108,7 +109,7 @@ impl DaemonStatus {
 
     /// The reported [problems](Self::problems) and those that follow from other fields, the most
     /// general first.
-    pub fn all_problems(&self, now: u64) -> Vec<DaemonProblem> {
+    pub fn all_problems(&self, now: Timestamp) -> Vec<DaemonProblem> {
         let mut problems = Vec::new();
         if self.is_stuck(now) {
             let cause = format!("its last activity was {}", format_ago(self.at, now));

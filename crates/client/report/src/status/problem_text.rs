@@ -9,13 +9,14 @@ use crate::status::{
 };
 use crate::time_format::format_until;
 use crate::warning::record_warning;
+use dynflare_core::Timestamp;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::{Problem, hint_text};
 use itertools::Itertools as _;
 
 /// One message for each problem of records.
-pub fn record_problems(status: &DaemonStatus, now: u64, detail: DetailLevel) -> Vec<String> {
+pub fn record_problems(status: &DaemonStatus, now: Timestamp, detail: DetailLevel) -> Vec<String> {
     let mut messages = Vec::new();
     for problem in status.current_problems() {
         match problem.severity {
@@ -36,7 +37,7 @@ fn warning(cause: &SharedCause<'_>, detail: DetailLevel) -> Problem {
     record_warning(&names(&cause.records, detail), &text, hint(cause, detail))
 }
 
-fn error(problem: &CurrentProblem<'_>, now: u64, detail: DetailLevel) -> Problem {
+fn error(problem: &CurrentProblem<'_>, now: Timestamp, detail: DetailLevel) -> Problem {
     let names = names(&problem.records, detail);
     let (first, others) = problem.causes.split_first().expect("invariant: a problem has a cause");
 
@@ -83,7 +84,7 @@ fn hint(cause: &SharedCause<'_>, detail: DetailLevel) -> Option<String> {
 pub fn next_step(
     records: &[&RecordStatus],
     hint: Option<Hint>,
-    now: u64,
+    now: Timestamp,
 ) -> (Option<Hint>, Option<String>) {
     let Some(at) = records.iter().filter_map(|record| record.next_try).min() else {
         if records.iter().any(|record| record.waits_for_user) {

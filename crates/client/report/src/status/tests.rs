@@ -4,16 +4,17 @@ use super::*;
 use crate::block::Block;
 use crate::human::DetailLevel;
 use crate::status::confirmation_text;
+use dynflare_core::Timestamp;
 use serde::de::DeserializeOwned;
 use std::fmt::Debug;
 
 fn status() -> DaemonStatus {
-    let next = Some(NextRound { at: 1_300, cause: "schedule".into() });
+    let next = Some(NextRound { at: Timestamp::from_secs(1_300), cause: "schedule".into() });
     DaemonStatus {
-        started: 500,
-        at: 1_000,
-        fine: Some(1_000),
-        healthy_until: 2_000,
+        started: Timestamp::from_secs(500),
+        at: Timestamp::from_secs(1_000),
+        fine: Some(Timestamp::from_secs(1_000)),
+        healthy_until: Timestamp::from_secs(2_000),
         next,
         ..DaemonStatus::default()
     }
@@ -22,35 +23,47 @@ fn status() -> DaemonStatus {
 #[test]
 fn health_needs_a_running_loop_and_a_recent_successful_round() {
     let healthy = status();
-    assert_eq!(healthy.health(1_000), Ok(()));
-    assert_eq!(healthy.health(1_300 + MAX_ROUND_DELAY), Ok(()));
+    assert_eq!(healthy.health(Timestamp::from_secs(1_000)), Ok(()));
+    assert_eq!(healthy.health(Timestamp::from_secs(1_300 + MAX_ROUND_DELAY)), Ok(()));
     let reason = "Dynflare does not respond, its last activity was 7 minutes ago";
-    assert_eq!(healthy.health(1_301 + MAX_ROUND_DELAY), Err(reason.to_owned()));
-    assert_eq!(healthy.health(5), Ok(()), "a clock that was set back does no harm");
-    let in_round = DaemonStatus { in_round: true, healthy_until: u64::MAX, ..status() };
-    assert_eq!(in_round.health(1_000 + MAX_ROUND_DURATION), Ok(()));
-    assert!(in_round.health(1_001 + MAX_ROUND_DURATION).is_err());
-    let event_driven = DaemonStatus { next: None, healthy_until: u64::MAX, ..status() };
-    assert_eq!(event_driven.health(1_000_000), Ok(()));
+    assert_eq!(
+        healthy.health(Timestamp::from_secs(1_301 + MAX_ROUND_DELAY)),
+        Err(reason.to_owned())
+    );
+    assert_eq!(
+        healthy.health(Timestamp::from_secs(5)),
+        Ok(()),
+        "a clock that was set back does no harm"
+    );
+    let in_round = DaemonStatus { in_round: true, healthy_until: Timestamp::MAX, ..status() };
+    assert_eq!(in_round.health(Timestamp::from_secs(1_000 + MAX_ROUND_DURATION)), Ok(()));
+    assert!(in_round.health(Timestamp::from_secs(1_001 + MAX_ROUND_DURATION)).is_err());
+    let event_driven = DaemonStatus { next: None, healthy_until: Timestamp::MAX, ..status() };
+    assert_eq!(event_driven.health(Timestamp::from_secs(1_000_000)), Ok(()));
 }
 
 #[test]
 fn a_record_that_fails_for_long_makes_the_daemon_unhealthy() {
-    let next = Some(NextRound { at: 2_100, cause: "retry".into() });
+    let next = Some(NextRound { at: Timestamp::from_secs(2_100), cause: "retry".into() });
     let records =
         vec![RecordStatus::default(), RecordStatus { right: true, ..RecordStatus::default() }];
-    let mut unhealthy = DaemonStatus { at: 2_001, next, records, ..status() };
+    let mut unhealthy = DaemonStatus { at: Timestamp::from_secs(2_001), next, records, ..status() };
     let reason = "last successful check 16 minutes ago; 1 hostname failing";
-    assert_eq!(unhealthy.health(2_001), Err(reason.to_owned()));
+    assert_eq!(unhealthy.health(Timestamp::from_secs(2_001)), Err(reason.to_owned()));
     unhealthy.fine = None;
     let reason = "no successful check since the start 25 minutes ago; 1 hostname failing";
-    assert_eq!(unhealthy.health(2_001), Err(reason.to_owned()));
+    assert_eq!(unhealthy.health(Timestamp::from_secs(2_001)), Err(reason.to_owned()));
 }
 
 #[test]
 fn a_daemon_without_a_successful_check_is_starting() {
-    let starting = DaemonStatus { fine: None, started: 1_000, healthy_until: u64::MAX, ..status() };
-    let text = crate::style::plain(&starting.health_text(1_008));
+    let starting = DaemonStatus {
+        fine: None,
+        started: Timestamp::from_secs(1_000),
+        healthy_until: Timestamp::MAX,
+        ..status()
+    };
+    let text = crate::style::plain(&starting.health_text(Timestamp::from_secs(1_008)));
     assert_eq!(text, "healthy: starting, no successful check yet (up 8 seconds)");
 }
 
@@ -60,7 +73,10 @@ fn health_does_not_depend_on_the_name_servers() {
         Confirmation { servers: 4, state: ConfirmationState::Partly, ..Confirmation::default() };
     let record =
         RecordStatus { right: true, confirmation: Some(confirmation), ..RecordStatus::default() };
-    assert_eq!(DaemonStatus { records: vec![record], ..status() }.health(1_100), Ok(()));
+    assert_eq!(
+        DaemonStatus { records: vec![record], ..status() }.health(Timestamp::from_secs(1_100)),
+        Ok(())
+    );
 }
 
 #[test]
@@ -214,17 +230,17 @@ fn everything() -> DaemonStatus {
         values: Some(vec!["203.0.113.7".into()]),
         state: RecordState::Unchanged,
         right: true,
-        since: 100,
-        changed: Some(940),
+        since: Timestamp::from_secs(100),
+        changed: Some(Timestamp::from_secs(940)),
         confirmation: Some(confirmation),
         ..RecordStatus::default()
     };
     let failing = RecordStatus {
         record: subject("www.example.org"),
         state: RecordState::Failed,
-        since: 400,
+        since: Timestamp::from_secs(400),
         failures: 3,
-        next_try: Some(1_060),
+        next_try: Some(Timestamp::from_secs(1_060)),
         cause: Some("the token was rejected \u{1b}[2J".into()),
         hint: Some("give the token Zone.DNS:Edit".into()),
         ..RecordStatus::default()
@@ -239,8 +255,8 @@ fn everything() -> DaemonStatus {
     let v4 = AddressStatus {
         family: 4,
         address: "203.0.113.7".parse().ok(),
-        since: Some(100),
-        agreed_at: Some(1_000),
+        since: Some(Timestamp::from_secs(100)),
+        agreed_at: Some(Timestamp::from_secs(1_000)),
         verdict: AddressVerdict::Agreed,
         ballots: vec![
             ballot("Two", "203.0.113.7"),
@@ -264,7 +280,7 @@ fn everything() -> DaemonStatus {
         name: "kick".into(),
         watching: true,
         fired: 2,
-        last: Some(970),
+        last: Some(Timestamp::from_secs(970)),
         ..TriggerStatus::default()
     };
     DaemonStatus {
@@ -273,13 +289,13 @@ fn everything() -> DaemonStatus {
         records: vec![up_to_date, failing],
         addresses: vec![v4, v6],
         triggers: vec![kick, router],
-        round: Some(RoundStatus { at: 990, ..RoundStatus::default() }),
+        round: Some(RoundStatus { at: Timestamp::from_secs(990), ..RoundStatus::default() }),
         ..status()
     }
 }
 
 fn text(status: &DaemonStatus, detail: DetailLevel) -> String {
-    text::status_blocks(status, 1_000, detail)
+    text::status_blocks(status, Timestamp::from_secs(1_000), detail)
         .iter()
         .map(Block::plain)
         .collect::<Vec<_>>()
@@ -394,8 +410,8 @@ fn a_difference_is_not_up_to_date_but_no_failure() {
 #[test]
 fn an_attempt_that_is_due_is_in_progress() {
     let mut status = everything();
-    status.records[1].next_try = Some(1_000);
-    status.next = status.next.map(|next| NextRound { at: 999, ..next });
+    status.records[1].next_try = Some(Timestamp::from_secs(1_000));
+    status.next = status.next.map(|next| NextRound { at: Timestamp::from_secs(999), ..next });
     let shown = text(&status, DetailLevel::All);
     assert!(
         shown.starts_with("1 of 2 hostnames failing · last checked 10 seconds ago, checking now\n"),
@@ -411,7 +427,11 @@ fn records_that_fail_for_the_same_reason_share_one_error() {
     for (number, since) in [(1, 300), (2, 600)] {
         let record =
             RecordIdentity { name: format!("host{number}.example.org"), ..failing.record.clone() };
-        status.records.push(RecordStatus { record, since, ..failing.clone() });
+        status.records.push(RecordStatus {
+            record,
+            since: Timestamp::from_secs(since),
+            ..failing.clone()
+        });
     }
     let shown = text(&status, DetailLevel::All);
     let names = "www.example.org A, host1.example.org A and host2.example.org A";
@@ -448,14 +468,20 @@ fn an_invalid_configuration_is_an_error_although_the_records_are_up_to_date() {
 #[test]
 fn a_record_without_address_or_response_is_not_called_up_to_date() {
     let up_to_date = everything().records.swap_remove(0);
-    assert_eq!(text::state_text(&up_to_date, 1_000), None);
+    assert_eq!(text::state_text(&up_to_date, Timestamp::from_secs(1_000)), None);
     let gone = RecordStatus { state: RecordState::Absent, ..up_to_date.clone() };
-    assert_eq!(text::state_text(&gone, 1_000).as_deref(), Some("IP address is gone"));
-    let absent = RecordStatus { values: Some(Vec::new()), ..gone };
-    assert_eq!(text::state_text(&absent, 1_000).as_deref(), Some("skipped, no IP address"));
-    let unanswered = RecordStatus { unanswered: Some(978), ..up_to_date };
     assert_eq!(
-        text::state_text(&unanswered, 1_000).as_deref(),
+        text::state_text(&gone, Timestamp::from_secs(1_000)).as_deref(),
+        Some("IP address is gone")
+    );
+    let absent = RecordStatus { values: Some(Vec::new()), ..gone };
+    assert_eq!(
+        text::state_text(&absent, Timestamp::from_secs(1_000)).as_deref(),
+        Some("skipped, no IP address")
+    );
+    let unanswered = RecordStatus { unanswered: Some(Timestamp::from_secs(978)), ..up_to_date };
+    assert_eq!(
+        text::state_text(&unanswered, Timestamp::from_secs(1_000)).as_deref(),
         Some("waiting for the provider for 22 seconds")
     );
 }
@@ -503,16 +529,30 @@ fn a_replica_names_the_one_that_writes_its_pending_records() {
 
 #[test]
 fn a_write_does_not_count_as_a_read() {
-    let round = Some(RoundStatus { at: 1_000, cause: "schedule".into(), ..RoundStatus::default() });
+    let round = Some(RoundStatus {
+        at: Timestamp::from_secs(1_000),
+        cause: "schedule".into(),
+        ..RoundStatus::default()
+    });
     let status = DaemonStatus { round, ..status() };
     let evidence = |changed| {
-        let record =
-            RecordStatus { right: true, read: Some(970), changed, ..RecordStatus::default() };
-        text::evidence_text(&status, &record, 1_000)
+        let record = RecordStatus {
+            right: true,
+            read: Some(Timestamp::from_secs(970)),
+            changed,
+            ..RecordStatus::default()
+        };
+        text::evidence_text(&status, &record, Timestamp::from_secs(1_000))
     };
 
-    assert_eq!(evidence(Some(970)).as_deref(), Some("not verified since the change"));
-    assert_eq!(evidence(Some(900)).as_deref(), Some("last verified 30 seconds ago"));
+    assert_eq!(
+        evidence(Some(Timestamp::from_secs(970))).as_deref(),
+        Some("not verified since the change")
+    );
+    assert_eq!(
+        evidence(Some(Timestamp::from_secs(900))).as_deref(),
+        Some("last verified 30 seconds ago")
+    );
 }
 
 #[test]
@@ -557,7 +597,7 @@ fn a_paused_record_without_a_value_is_only_listed_if_it_has_had_one() {
         let paused = RecordStatus {
             state: RecordState::Paused,
             right: true,
-            changed,
+            changed: changed.map(Timestamp::from_secs),
             ..RecordStatus::default()
         };
         let status = DaemonStatus {

@@ -16,6 +16,7 @@ use crate::status::{
 use crate::style::Style;
 use crate::time_format::{format_ago, format_until};
 use crate::words::{format_count, pluralize};
+use dynflare_core::Timestamp;
 use dynflare_core::saved_state::dns_finding::DnsObstacle;
 use dynflare_core::scheduler::RoundCause;
 use dynflare_messages::clean::Cleaner;
@@ -24,9 +25,8 @@ use dynflare_messages::record::RecordIdentity;
 use itertools::Itertools;
 
 /// The output for a running daemon: whether the records are up to date, errors, the other records,
-/// and the addresses. With [`DetailLevel::Verbose`], complete tables. `now` is in seconds since
-/// 1970-01-01 UTC.
-pub fn status_blocks(status: &DaemonStatus, now: u64, detail: DetailLevel) -> Vec<Block> {
+/// and the addresses. With [`DetailLevel::Verbose`], complete tables.
+pub fn status_blocks(status: &DaemonStatus, now: Timestamp, detail: DetailLevel) -> Vec<Block> {
     let mut blocks = vec![Block::Text(headline(status, now))];
     blocks.extend(status.silence(now).map(|text| Block::Text(Style::Warning.paint(text))));
     blocks.extend(impact_lines(status, |group| group.sentence(now)));
@@ -71,7 +71,7 @@ pub fn status_blocks(status: &DaemonStatus, now: u64, detail: DetailLevel) -> Ve
 /// answered.
 pub fn last_run_blocks(
     status: &DaemonStatus,
-    now: u64,
+    now: Timestamp,
     detail: DetailLevel,
     reason: &str,
 ) -> Vec<Block> {
@@ -142,7 +142,7 @@ fn unlisted_line(status: &DaemonStatus) -> Option<Block> {
 fn problem_block(
     status: &DaemonStatus,
     general: Vec<DaemonProblem>,
-    now: u64,
+    now: Timestamp,
     detail: DetailLevel,
 ) -> Option<Block> {
     let (warnings, errors): (Vec<_>, Vec<_>) =
@@ -168,7 +168,7 @@ fn is_failing(record: &RecordStatus) -> bool {
 }
 
 /// Whether the records are up to date, and when they are checked.
-fn headline(status: &DaemonStatus, now: u64) -> String {
+fn headline(status: &DaemonStatus, now: Timestamp) -> String {
     let last =
         status.round.as_ref().map(|round| format!("last checked {}", format_ago(round.at, now)));
     let next = status.next_check("next check", now);
@@ -178,7 +178,7 @@ fn headline(status: &DaemonStatus, now: u64) -> String {
 }
 
 /// The result of the last check in one line: `up to date: 2 hostnames · IPv4 203.0.113.7`.
-pub fn result_text(status: &DaemonStatus, now: u64) -> String {
+pub fn result_text(status: &DaemonStatus, now: Timestamp) -> String {
     let mut parts = vec![summary(status, now)];
     let known = status.addresses.iter().filter(|address| address.address.is_some());
     parts.extend(known.map(|address| address_text(status, address)));
@@ -186,7 +186,7 @@ pub fn result_text(status: &DaemonStatus, now: u64) -> String {
 }
 
 /// The summary, and how many hostnames were left behind. Monitors do not get that number.
-fn full_summary(status: &DaemonStatus, now: u64) -> String {
+fn full_summary(status: &DaemonStatus, now: Timestamp) -> String {
     let summary = summary(status, now);
     match &status.left_behind {
         Some(note) => format!("{summary}; {}", note.summary()),
@@ -198,12 +198,12 @@ fn full_summary(status: &DaemonStatus, now: u64) -> String {
 }
 
 /// Whether the names are up to date, and how many have other addresses.
-fn summary(status: &DaemonStatus, now: u64) -> String {
+fn summary(status: &DaemonStatus, now: Timestamp) -> String {
     address_notes::text::with_count(&condition_summary(status, now), &status.other_addresses)
 }
 
 /// Whether the names are up to date: `up to date: 2 hostnames`, `1 of 2 hostnames failing`.
-fn condition_summary(status: &DaemonStatus, now: u64) -> String {
+fn condition_summary(status: &DaemonStatus, now: Timestamp) -> String {
     let conditions = status.name_conditions();
     let count =
         |counted: &[RecordCondition]| conditions.iter().filter(|one| counted.contains(one)).count();
@@ -280,7 +280,7 @@ fn condition_summary(status: &DaemonStatus, now: u64) -> String {
 
 /// The records as a short list without headings, and its footnote. It only contains accounts if
 /// there are several.
-fn record_list(status: &DaemonStatus, now: u64, detail: DetailLevel) -> Vec<Block> {
+fn record_list(status: &DaemonStatus, now: Timestamp, detail: DetailLevel) -> Vec<Block> {
     let records = name_rows(status, |record| evidence_text(status, record, now).is_some());
     // The lines below the headline only count the hostnames.
     let has_several_impacts = ImpactGroup::all(status).len() > 1;
@@ -339,7 +339,7 @@ fn left_names(status: &DaemonStatus, detail: DetailLevel) -> Vec<Block> {
 }
 
 /// The last column of that list for other addresses.
-fn note_state(note: &AddressNote, now: u64) -> String {
+fn note_state(note: &AddressNote, now: Timestamp) -> String {
     match (note.kind, note.written) {
         (AddressNoteKind::Removed, Some(at)) => format!("last updated {}", format_ago(at, now)),
         _ => "not updated by Dynflare".to_owned(),
@@ -347,7 +347,7 @@ fn note_state(note: &AddressNote, now: u64) -> String {
 }
 
 /// The last column of that list.
-fn listed_state(status: &DaemonStatus, record: &RecordStatus, now: u64) -> String {
+fn listed_state(status: &DaemonStatus, record: &RecordStatus, now: Timestamp) -> String {
     let state = match &record.confirmation {
         Some(confirmation) if confirmation.has_failed() && record.condition().is_accepted() => {
             Some(clean(confirmation_text(confirmation)))
@@ -367,7 +367,11 @@ fn listed_state(status: &DaemonStatus, record: &RecordStatus, now: u64) -> Strin
 
 /// The evidence in the short list. What the proxy means for it is only said once, by
 /// [`proxy_footnote`].
-pub fn listed_evidence(status: &DaemonStatus, record: &RecordStatus, now: u64) -> Option<String> {
+pub fn listed_evidence(
+    status: &DaemonStatus,
+    record: &RecordStatus,
+    now: Timestamp,
+) -> Option<String> {
     if record.is_hidden_by_proxy() {
         age_text(status, record, now)
     } else {
@@ -417,8 +421,8 @@ fn with_app(state: String, record: &RecordStatus) -> String {
 }
 
 /// The state of a record as a clause. `None` if it is up to date.
-pub fn state_text(record: &RecordStatus, now: u64) -> Option<String> {
-    let duration = |since| format_rounded_duration(now.saturating_sub(since));
+pub fn state_text(record: &RecordStatus, now: Timestamp) -> Option<String> {
+    let duration = |since| format_rounded_duration(now.since(since));
     let text = match record.condition() {
         RecordCondition::UpToDate => return None,
         RecordCondition::LeftAlone => "left alone",
@@ -443,7 +447,11 @@ pub fn state_text(record: &RecordStatus, now: u64) -> Option<String> {
 
 /// How it is known that a record is up to date, as a clause. `None` if the last check has seen it
 /// in DNS.
-pub fn evidence_text(status: &DaemonStatus, record: &RecordStatus, now: u64) -> Option<String> {
+pub fn evidence_text(
+    status: &DaemonStatus,
+    record: &RecordStatus,
+    now: Timestamp,
+) -> Option<String> {
     if !record.condition().is_accepted() {
         return None;
     }
@@ -462,10 +470,10 @@ pub fn evidence_text(status: &DaemonStatus, record: &RecordStatus, now: u64) -> 
 }
 
 /// When a record was last read, unless the last check has done that.
-fn age_text(status: &DaemonStatus, record: &RecordStatus, now: u64) -> Option<String> {
+fn age_text(status: &DaemonStatus, record: &RecordStatus, now: Timestamp) -> Option<String> {
     let read = record.read?;
     let round = status.round.as_ref().filter(|round| round.cause != RoundCause::Retry.as_str())?;
-    let round_start = round.at.saturating_sub(round.took_ms.div_ceil(1000) + 1);
+    let round_start = round.at.minus(round.took_ms.div_ceil(1000) + 1);
 
     if read >= round_start {
         None
@@ -478,7 +486,7 @@ fn age_text(status: &DaemonStatus, record: &RecordStatus, now: u64) -> Option<St
 }
 
 /// All records with their details.
-fn record_table(status: &DaemonStatus, now: u64) -> Option<Block> {
+fn record_table(status: &DaemonStatus, now: Timestamp) -> Option<Block> {
     let headings = vec![
         "hostname",
         "type",
@@ -535,7 +543,7 @@ fn answer_table(status: &DaemonStatus) -> Option<Block> {
 }
 
 /// What starts a check, apart from the schedule.
-fn trigger_table(status: &DaemonStatus, now: u64) -> Option<Block> {
+fn trigger_table(status: &DaemonStatus, now: Timestamp) -> Option<Block> {
     let row = |trigger: &TriggerStatus| {
         let TriggerStatus { watching: is_active, why: reason, fired, last, .. } = trigger;
         let state = match (is_active, reason) {
@@ -557,12 +565,12 @@ fn trigger_table(status: &DaemonStatus, now: u64) -> Option<Block> {
 }
 
 /// The version of the daemon, and how many checks it has made.
-fn daemon_text(status: &DaemonStatus, now: u64) -> String {
+fn daemon_text(status: &DaemonStatus, now: Timestamp) -> String {
     let DaemonStatus { version, pid, started, counters, .. } = status;
     format!(
         "dynflare {}, running for {} (process {pid}): {}, {} with errors, {}",
         clean(version),
-        format_rounded_duration(now.saturating_sub(*started)),
+        format_rounded_duration(now.since(*started)),
         format_count(counters.rounds, "check"),
         counters.rounds_failed,
         format_count(counters.changes, "change"),

@@ -6,6 +6,7 @@ use crate::zone_problems;
 use crate::zone_search::FurtherSearch;
 use crate::zones::{MAX_USED_ZONES, PARALLEL_LISTINGS, RecordZones, TIME_LIMIT, UnlistedContext};
 use dynflare_config::following::FollowEffect;
+use dynflare_core::Timestamp;
 use dynflare_core::address::{DetectedAddress, Family};
 use dynflare_core::desired::AgreedAddresses;
 use dynflare_core::desired::record_policy::{FamilyRequirement, RecordPolicy};
@@ -65,7 +66,7 @@ impl FollowUp {
         context: UnlistedContext<'_>,
         zones: &RecordZones<'_>,
         mut targets: Vec<IpAddr>,
-        now: u64,
+        now: Timestamp,
     ) -> Option<Self> {
         let state = context.state.lock();
         let unlisted = state.unlisted();

@@ -11,6 +11,7 @@
 use super::stays::note_finished;
 use super::{AddressFacts, ConfigFacts, Replacement, forecast, is_due, note_check, plan_zone};
 use crate::rules::tests::{ACCOUNT, OFF, ON, name, record};
+use dynflare_core::Timestamp;
 use dynflare_core::address::{DetectedAddress, Family, Prefix};
 use dynflare_core::decision::safety::SafetyLimits;
 use dynflare_core::decision::{
@@ -34,7 +35,7 @@ use std::net::IpAddr;
 use std::ops::Range;
 
 const SEEDS: Range<u64> = 0..120;
-const START: u64 = 1_800_000_000;
+const START: Timestamp = Timestamp::from_secs(1_800_000_000);
 const MINUTE: u64 = 60;
 const DAY: u64 = 24 * 60 * MINUTE;
 const WEEK: u64 = 7 * DAY;
@@ -72,7 +73,7 @@ struct FirstAddress {
     /// The address that it has replaced, whose return shows that it was a detour.
     replaced: Option<IpAddr>,
     /// Until a check finds it at this time or later, none of them counts.
-    held_until: Option<u64>,
+    held_until: Option<Timestamp>,
 }
 
 /// What the weeks have covered.
@@ -100,7 +101,7 @@ struct Killed;
 struct Week<'a> {
     seed: u64,
     random: Random,
-    now: u64,
+    now: Timestamp,
     is_ipv6: bool,
     /// Whether all requests succeed, and no process is killed.
     is_calm: bool,
@@ -124,9 +125,9 @@ struct Week<'a> {
     /// The address of the configured record.
     listed: IpAddr,
     /// What it had before, and until when.
-    last_change: Option<(IpAddr, u64)>,
+    last_change: Option<(IpAddr, Timestamp)>,
     /// Until when the limits allow Dynflare to take an address for its own in a zone.
-    claims: BTreeMap<(IpAddr, usize), u64>,
+    claims: BTreeMap<(IpAddr, usize), Timestamp>,
 
     unlisted: UnlistedState,
     saved: UnlistedState,
@@ -213,7 +214,7 @@ impl<'a> Week<'a> {
     }
 
     fn step(&mut self) {
-        self.now += self.pick(&[1, 5, 5, 20, 70, 600]).expect("a choice") * MINUTE;
+        self.now = self.now.plus(self.pick(&[1, 5, 5, 20, 70, 600]).expect("a choice") * MINUTE);
         match self.random.below(15) {
             0 | 1 => self.change_address(),
             2 => self.return_to_earlier_address(),
@@ -354,11 +355,11 @@ impl<'a> Week<'a> {
     }
 
     /// What the configured record has had within the last 65 minutes, once it has this address.
-    fn recent_change(&self, address: IpAddr) -> Option<(IpAddr, u64)> {
+    fn recent_change(&self, address: IpAddr) -> Option<(IpAddr, Timestamp)> {
         if self.listed != address {
             return Some((self.listed, self.now));
         }
-        self.last_change.filter(|(_, at)| self.now - at < RETRY_TIME)
+        self.last_change.filter(|(_, at)| self.now.since(*at) < RETRY_TIME)
     }
 
     fn facts(&self, address: IpAddr) -> AddressFacts {
@@ -409,7 +410,12 @@ impl<'a> Week<'a> {
         let with_address = self.sites.iter().filter(|(_, site)| site.address == address);
         let hostnames: BTreeSet<_> = with_address.map(|(name, _)| name.clone()).collect();
         if replaced.is_some_and(is_in_a_network) {
-            return FirstAddress { address, hostnames, replaced, held_until: Some(self.now + DAY) };
+            return FirstAddress {
+                address,
+                hostnames,
+                replaced,
+                held_until: Some(self.now.plus(DAY)),
+            };
         }
 
         if !self.unlisted.following().stays.contains_key(&address) {
@@ -427,7 +433,7 @@ impl<'a> Week<'a> {
     fn check_with(&mut self, edits: ZoneEdits) {
         let address = self.own_address();
         let targets = self.publish(address, false);
-        self.claims.extend((0..ZONES.len()).map(|zone| ((address, zone), u64::MAX)));
+        self.claims.extend((0..ZONES.len()).map(|zone| ((address, zone), Timestamp::MAX)));
 
         let mut finished = Vec::new();
         for zone in 0..ZONES.len() {
@@ -446,7 +452,7 @@ impl<'a> Week<'a> {
         for ((other, zone), end) in &mut self.claims {
             if *other != address {
                 let remaining = if finished.contains(zone) { 0 } else { RETRY_TIME };
-                *end = (*end).min(self.now + remaining);
+                *end = (*end).min(self.now.plus(remaining));
             }
         }
     }
@@ -561,7 +567,7 @@ impl<'a> Week<'a> {
         let must_all_follow = self.is_calm && !self.is_undecided;
         self.is_calm = true;
         for _ in 0..3 {
-            self.now += RETRY_TIME;
+            self.now = self.now.plus(RETRY_TIME);
             self.check();
         }
 
@@ -577,7 +583,7 @@ impl<'a> Week<'a> {
 }
 
 /// Whether a round with these existing records would write.
-fn is_written(replacement: &Replacement, existing: &[Record], now: u64) -> bool {
+fn is_written(replacement: &Replacement, existing: &[Record], now: Timestamp) -> bool {
     let address = DetectedAddress::Address(replacement.to);
     let agreed = AgreedAddresses::new(address.clone(), address);
     let DesiredRrSetOutcome::Desired(desired) = replacement.template().derive(&agreed) else {
@@ -626,7 +632,7 @@ fn only_the_hostnames_of_the_home_change_and_the_forecast_names_them() {
     let mut counts = Counts::default();
     for seed in SEEDS {
         let mut week = Week::start(seed, &mut counts);
-        while week.now < START + WEEK {
+        while week.now < START.plus(WEEK) {
             week.step();
         }
         week.finish();

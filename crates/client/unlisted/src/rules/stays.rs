@@ -21,6 +21,7 @@
 //! as the home's. [`note_overwritten`] has the exception, which [`end_first_hold`] ends.
 
 use crate::rules::is_same_family;
+use dynflare_core::Timestamp;
 use dynflare_core::address::{Family, Prefix};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::zone::ZoneQuery;
@@ -53,7 +54,7 @@ pub(super) fn note_setting<'a>(
     following: &mut FollowState,
     is_on: bool,
     hostnames: impl Iterator<Item = &'a DomainName>,
-    now: u64,
+    now: Timestamp,
 ) {
     if !is_on && !following.is_on() {
         return;
@@ -66,10 +67,10 @@ pub(super) fn note_setting<'a>(
         following.jobs.retain(|name, _| !known.contains(&name));
     } else if let Some(name) = known.first().copied().or(first) {
         // A check without news must not write the state, so the time changes once a day.
-        following.jobs.insert(name.clone(), now - now % DAY);
+        following.jobs.insert(name.clone(), now.minus(now.as_secs() % DAY));
         following.was_on = true;
     }
-    following.jobs.retain(|_, day| day.abs_diff(now) < JOB_LIFETIME);
+    following.jobs.retain(|_, day| day.distance(now) < JOB_LIFETIME);
 
     // The current stays keep their lists, in case the user turns the setting on again in a detour.
     if !following.is_on() {
@@ -80,7 +81,7 @@ pub(super) fn note_setting<'a>(
 
 /// Notes that this machine has an address. That ends the other stays of its family, and begins a
 /// new one unless the address has one.
-pub(super) fn begin(unlisted: &mut UnlistedState, address: IpAddr, now: u64) {
+pub(super) fn begin(unlisted: &mut UnlistedState, address: IpAddr, now: Timestamp) {
     let following = unlisted.following_mut();
     let is_on = following.is_on();
     let is_other = |other: &IpAddr| *other != address && is_same_family(*other, address);
@@ -111,13 +112,13 @@ pub(super) fn begin(unlisted: &mut UnlistedState, address: IpAddr, now: u64) {
 pub(super) fn note_overwritten(
     following: &mut FollowState,
     address: IpAddr,
-    arrival: u64,
+    arrival: Timestamp,
     replaced: &BTreeSet<IpAddr>,
 ) {
     let Some(stay) = following.stays.get_mut(&address) else { return };
     let is_first = stay.is_first || stay.replaced_at_start.is_some();
 
-    if is_first && arrival <= stay.since.saturating_add(START_TIME) {
+    if is_first && arrival <= stay.since.plus(START_TIME) {
         stay.is_first = false;
         stay.replaced_at_start.get_or_insert_default().extend(replaced);
     }
@@ -125,9 +126,9 @@ pub(super) fn note_overwritten(
 
 /// Lets the hostnames of such an address follow once it has lasted for a day. A detour is rarely
 /// that long, so the replaced address was probably just outdated.
-pub(super) fn end_first_hold(unlisted: &mut UnlistedState, address: IpAddr, now: u64) {
+pub(super) fn end_first_hold(unlisted: &mut UnlistedState, address: IpAddr, now: Timestamp) {
     if let Some(stay) = unlisted.following_mut().stays.get_mut(&address)
-        && now.saturating_sub(stay.since) >= FIRST_HOLD
+        && now.since(stay.since) >= FIRST_HOLD
         && let Some(replaced) = stay.replaced_at_start.take()
     {
         unlisted.ignore_lists(address, replaced);
@@ -204,7 +205,7 @@ fn close(stay: &mut AddressStay, zone: &ZoneQuery) {
 }
 
 /// Keeps the stays that continue, and those that hostnames may still follow from (rule 6).
-pub(super) fn forget_expired(unlisted: &mut UnlistedState, now: u64) {
+pub(super) fn forget_expired(unlisted: &mut UnlistedState, now: Timestamp) {
     let current = unlisted.current_addresses();
     let mut stays = std::mem::take(&mut unlisted.following_mut().stays);
 
@@ -216,9 +217,13 @@ pub(super) fn forget_expired(unlisted: &mut UnlistedState, now: u64) {
 }
 
 /// The stay of an address, if it is so new that zones are still listed because of it.
-pub(crate) fn new_stay(unlisted: &UnlistedState, target: IpAddr, now: u64) -> Option<&AddressStay> {
+pub(crate) fn new_stay(
+    unlisted: &UnlistedState,
+    target: IpAddr,
+    now: Timestamp,
+) -> Option<&AddressStay> {
     let stay = unlisted.following().stays.get(&target)?;
-    let is_new = !stay.is_first && stay.since.abs_diff(now) < RETRY_TIME;
+    let is_new = !stay.is_first && stay.since.distance(now) < RETRY_TIME;
     (is_new && !stay.has_ended && unlisted.is_only_current(target)).then_some(stay)
 }
 
@@ -226,7 +231,7 @@ pub(crate) fn new_stay(unlisted: &UnlistedState, target: IpAddr, now: u64) -> Op
 pub(crate) fn sources(
     unlisted: &UnlistedState,
     target: IpAddr,
-    now: u64,
+    now: Timestamp,
 ) -> impl Iterator<Item = IpAddr> {
     let ended = unlisted.following().stays.iter().filter(|(_, stay)| stay.has_ended);
     let ended = ended.map(|(address, _)| *address);
@@ -234,8 +239,8 @@ pub(crate) fn sources(
         .filter(move |from| is_same_family(*from, target) && is_just_replaced(unlisted, *from, now))
 }
 
-fn is_just_replaced(unlisted: &UnlistedState, address: IpAddr, now: u64) -> bool {
-    unlisted.replaced_at(address).is_some_and(|at| at.abs_diff(now) < RETRY_TIME)
+fn is_just_replaced(unlisted: &UnlistedState, address: IpAddr, now: Timestamp) -> bool {
+    unlisted.replaced_at(address).is_some_and(|at| at.distance(now) < RETRY_TIME)
 }
 
 /// Whether both addresses belong to one connection: the same IPv4 address, or the same /64.

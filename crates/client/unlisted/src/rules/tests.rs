@@ -4,6 +4,7 @@ use super::stays::{note_finished, note_refused};
 use super::{AddressFacts, ConfigFacts, note_check, plan_zone};
 use dynflare_config::following::{FollowEffect, FollowObstacle};
 use dynflare_config::{ConfigArguments, Environment, SecretsToRead, Settings, load_text};
+use dynflare_core::Timestamp;
 use dynflare_core::address::{Family, is_placeholder};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::zone::ZoneQuery;
@@ -16,7 +17,7 @@ use std::sync::LazyLock;
 
 pub(super) const ACCOUNT: &str = "cloudflare";
 
-const NOW: u64 = 1_800_000_000;
+const NOW: Timestamp = Timestamp::from_secs(1_800_000_000);
 const OLD: IpAddr = IpAddr::V4(Ipv4Addr::new(203, 0, 113, 5));
 const NEW: IpAddr = IpAddr::V4(Ipv4Addr::new(203, 0, 113, 6));
 const THIRD: IpAddr = IpAddr::V4(Ipv4Addr::new(203, 0, 113, 7));
@@ -43,7 +44,7 @@ impl AddressFacts {
     }
 
     /// The facts of a check after this address has replaced another one in a record.
-    pub(super) fn replacing(old: IpAddr, address: IpAddr, at: u64) -> Self {
+    pub(super) fn replacing(old: IpAddr, address: IpAddr, at: Timestamp) -> Self {
         let arrivals = [(address, at)].into();
         Self { arrivals, overwritten: [old].into(), ..Self::publishing(address) }
     }
@@ -156,7 +157,9 @@ fn a_static_address_neither_takes_hostnames_nor_holds_them_back() {
 
 #[test]
 fn the_first_address_needs_a_list_if_the_first_check_has_replaced_a_value() {
-    for (replaced_at, is_following) in [(NOW - 600, false), (NOW, false), (NOW + 600, true)] {
+    for (replaced_at, is_following) in
+        [(NOW.minus(600), false), (NOW, false), (NOW.plus(600), true)]
+    {
         let mut unlisted = started_at(OLD);
         follows(&mut unlisted, OLD, &AddressFacts::replacing(THIRD, OLD, replaced_at));
 
@@ -177,9 +180,9 @@ fn the_first_hold_ends_after_a_day_unless_the_replaced_address_returns() {
     ] {
         let mut unlisted = if is_first { UnlistedState::default() } else { started_at(OLD) };
         follows(&mut unlisted, NEW, &AddressFacts::replacing(OLD, NEW, NOW));
-        note_check(&mut unlisted, &ON, &AddressFacts::publishing(NEW), NOW + last_seen);
+        note_check(&mut unlisted, &ON, &AddressFacts::publishing(NEW), NOW.plus(last_seen));
 
-        note_check(&mut unlisted, &ON, &AddressFacts::publishing(next), NOW + 2 * DAY);
+        note_check(&mut unlisted, &ON, &AddressFacts::publishing(next), NOW.plus(2 * DAY));
         let result = unlisted.lets_follow(NEW, &zone(), &name("site.example.org"));
         assert_eq!(result, is_following, "{is_first}, {last_seen}, {next}");
     }
@@ -197,7 +200,7 @@ fn a_replaced_address_in_the_current_network_is_no_sign_of_a_return() {
     let mut unlisted = started_at(ipv6);
     follows(&mut unlisted, NEW, &only_ipv4);
     for address in [ipv6, NEW] {
-        note_check(&mut unlisted, &ON, &AddressFacts::publishing(address), NOW + 24 * 60 * 60);
+        note_check(&mut unlisted, &ON, &AddressFacts::publishing(address), NOW.plus(24 * 60 * 60));
     }
     assert!(unlisted.lets_follow(NEW, &zone(), &name("site.example.org")));
 }
@@ -276,7 +279,7 @@ fn a_job_that_notices_the_same_change_keeps_the_list_of_the_other_one() {
 
     let to_vps = AddressFacts::publishing(NEW);
     check(first.unlisted_mut(), &to_vps, vec![record("vps.example.org", NEW, "")]);
-    note_check(second.unlisted_mut(), &ON, &to_vps, NOW + 1);
+    note_check(second.unlisted_mut(), &ON, &to_vps, NOW.plus(1));
     first.merge(&before, &second);
 
     let records = vec![record("home.example.org", NEW, ""), record("vps.example.org", NEW, "")];

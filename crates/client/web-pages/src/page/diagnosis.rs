@@ -35,7 +35,7 @@ pub(super) fn render_diagnosis(page: PageContent<'_>) -> Markup {
         div.colophon {
             p #version {
                 "Dynflare " (text(version)) ", running for " (
-                    format_rounded_duration(page.now.saturating_sub(*started))
+                    format_rounded_duration(page.now.since(*started))
                 )
             }
             p {

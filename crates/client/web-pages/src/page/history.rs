@@ -79,8 +79,7 @@ fn render_entry(page: PageContent<'_>, entry: &HistoryEntry<'_>, names: &str) ->
 }
 
 fn render_period(page: PageContent<'_>, period: &AddressPeriod<'_>) -> Markup {
-    let duration =
-        format_rounded_duration(period.end.unwrap_or(page.now).saturating_sub(period.start));
+    let duration = format_rounded_duration(period.end.unwrap_or(page.now).since(period.start));
     html! {
         b { (value(&period.address.to_string())) } " "
         @if let Some(uplink) = period.uplink { "over " (text(uplink)) ", " }

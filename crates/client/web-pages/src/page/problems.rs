@@ -5,6 +5,7 @@ use crate::page::explanation::main_sentence;
 use crate::page::icon::StatusIcon;
 use crate::page::impact::render_addresses_of;
 use crate::page::{PageContent, ago, capitalize, detection, prose, records, section, text};
+use dynflare_core::Timestamp;
 use dynflare_messages::explanation::Explanation;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_report::status::problem_text::next_step;
@@ -30,8 +31,7 @@ pub(super) struct PageProblem<'a> {
     explanation: Explanation,
     /// Whether the hint's action is all that its records need.
     has_one_action: bool,
-    /// In seconds since 1970-01-01 UTC.
-    since: Option<u64>,
+    since: Option<Timestamp>,
 }
 
 impl<'a> PageProblem<'a> {

@@ -92,7 +92,7 @@ impl ShownEvents {
 
 /// Appends an event without its votes, and drops the oldest ones if there are too many.
 fn push(events: &mut VecDeque<HistoryEvent>, event: &HistoryEvent) {
-    let is_old = |oldest: &HistoryEvent| event.at.saturating_sub(oldest.at) > MONTH;
+    let is_old = |oldest: &HistoryEvent| event.at.since(oldest.at) > MONTH;
     while events.len() >= MAX_EVENTS
         || (events.len() >= USUAL_EVENTS && events.front().is_some_and(is_old))
     {

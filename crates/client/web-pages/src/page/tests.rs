@@ -25,8 +25,13 @@ const HOSTILE: &str =
 
 /// The status after a successful check.
 fn checked(records: Vec<RecordStatus>) -> DaemonStatus {
-    let round = RoundStatus { at: 90, fine: true, ..RoundStatus::default() };
-    DaemonStatus { round: Some(round), healthy_until: 200, records, ..DaemonStatus::default() }
+    let round = RoundStatus { at: Timestamp::from_secs(90), fine: true, ..RoundStatus::default() };
+    DaemonStatus {
+        round: Some(round),
+        healthy_until: Timestamp::from_secs(200),
+        records,
+        ..DaemonStatus::default()
+    }
 }
 
 fn subject(name: &str) -> RecordIdentity {
@@ -53,7 +58,7 @@ fn failing(name: &str) -> RecordStatus {
     RecordStatus {
         right: false,
         state: RecordState::Failed,
-        since: 40,
+        since: Timestamp::from_secs(40),
         cause,
         hint,
         ..up_to_date(name)
@@ -128,9 +133,15 @@ fn hostile() -> (DaemonStatus, Vec<HistoryEvent>) {
         ..Default::default()
     });
     let change = HistoryEventDetails::Changed { from: Some(vec![hostile()]), to: vec![hostile()] };
-    let failure = HistoryEventDetails::Failing { times: 1, since: 5, cause: hostile(), hint: None };
+    let failure = HistoryEventDetails::Failing {
+        times: 1,
+        since: Timestamp::from_secs(5),
+        cause: hostile(),
+        hint: None,
+    };
     let event = [change, failure, HistoryEventDetails::Refused { cause: hostile(), hint: None }];
-    let event = event.map(|details| HistoryEvent::new(5, Some(record.clone()), details));
+    let event = event
+        .map(|details| HistoryEvent::new(Timestamp::from_secs(5), Some(record.clone()), details));
     (status, event.to_vec())
 }
 
@@ -144,7 +155,7 @@ fn shown_to(
     frame.document(&body(PageContent {
         status,
         events,
-        now: 100,
+        now: Timestamp::from_secs(100),
         clock: &TimeFormatter::utc(),
         frame,
     }))
@@ -246,7 +257,7 @@ fn headline(page: &str) -> (String, String) {
 fn the_headline_never_contradicts_a_record_or_a_problem() {
     let with_state = |state, right| RecordStatus { state, right, ..up_to_date("a") };
     let outdated = RecordStatus { state: RecordState::LeftOver, ..failing("a") };
-    let unanswered = RecordStatus { unanswered: Some(90), ..up_to_date("a") };
+    let unanswered = RecordStatus { unanswered: Some(Timestamp::from_secs(90)), ..up_to_date("a") };
     let skipped =
         RecordStatus { values: Some(Vec::new()), ..with_state(RecordState::Absent, true) };
     let records = [
@@ -312,7 +323,7 @@ fn the_headline_never_contradicts_a_record_or_a_problem() {
                 "This replica cannot update the records",
             ),
             (
-                DaemonStatus { healthy_until: 95, ..status.clone() },
+                DaemonStatus { healthy_until: Timestamp::from_secs(95), ..status.clone() },
                 "The records have not been checked recently",
             ),
         ] {
@@ -384,7 +395,10 @@ fn a_differing_ttl_is_amber_unless_another_hostname_fails() {
 #[test]
 fn the_banner_has_one_sentence_and_the_card_has_the_addresses() {
     let outdated = |name| RecordStatus {
-        impact: Some(FailureImpact::WrongAddress { since: 40, or_earlier: false }),
+        impact: Some(FailureImpact::WrongAddress {
+            since: Timestamp::from_secs(40),
+            or_earlier: false,
+        }),
         desired: vec!["203.0.113.8".into()],
         ..failing(name)
     };
@@ -405,6 +419,7 @@ fn a_check_or_an_attempt_that_is_due_is_in_progress() {
         (100, "checking now", "next attempt is due"),
         (105, "next in 5 seconds", "next attempt in 5 seconds"),
     ] {
+        let at = Timestamp::from_secs(at);
         let record = RecordStatus { next_try: Some(at), ..failing("a") };
         let text =
             visible_text(&shown(&DaemonStatus { next: next(at), ..checked(vec![record]) }, &[]));
@@ -415,7 +430,10 @@ fn a_check_or_an_attempt_that_is_due_is_in_progress() {
 
 #[test]
 fn says_how_often_the_address_is_really_watched() {
-    let next = Some(dynflare_report::status::NextRound { at: 400, cause: "schedule".into() });
+    let next = Some(dynflare_report::status::NextRound {
+        at: Timestamp::from_secs(400),
+        cause: "schedule".into(),
+    });
     let address = AddressStatus { family: 4, ..AddressStatus::default() };
     let status = DaemonStatus { next, interval: Some(300), ..checked(vec![up_to_date("a")]) };
     let regular = "Last check 10 seconds ago , next in 5 minutes";
@@ -438,7 +456,8 @@ fn says_how_often_the_address_is_really_watched() {
 
 #[test]
 fn an_outdated_check_is_a_problem() {
-    let status = DaemonStatus { healthy_until: 95, ..checked(vec![up_to_date("a")]) };
+    let status =
+        DaemonStatus { healthy_until: Timestamp::from_secs(95), ..checked(vec![up_to_date("a")]) };
     let text = visible_text(&shown(&status, &[]));
     assert!(text.contains("The records have not been checked recently"), "{text}");
     assert!(!text.to_lowercase().contains("healthy"), "{text}");
@@ -614,7 +633,7 @@ fn a_machine_without_any_address_has_a_problem() {
 #[test]
 fn a_name_that_a_name_server_does_not_confirm_is_not_green() {
     let record = RecordStatus {
-        read: Some(90),
+        read: Some(Timestamp::from_secs(90)),
         in_dns: Some(vec!["203.0.113.5".into()]),
         ..up_to_date("a")
     };
@@ -693,7 +712,8 @@ fn a_command_stays_visible_if_no_button_replaces_it() {
 
 #[test]
 fn the_advice_to_wait_has_no_button() {
-    let outage = RecordStatus { hint: None, next_try: Some(105), ..failing("a") };
+    let outage =
+        RecordStatus { hint: None, next_try: Some(Timestamp::from_secs(105)), ..failing("a") };
     let text = visible_text(&shown_to_owner(&checked(vec![outage])));
     assert!(text.contains(" Wait") && !text.contains("Try again"), "{text}");
 }
@@ -739,19 +759,19 @@ fn the_timeline_only_has_changes_of_the_address() {
     let (first, second, foreign, lan) =
         ("203.0.113.1", "203.0.113.2", "198.51.100.9", "192.168.1.5");
     let events = [
-        change(10, "a", foreign, first),
+        change(Timestamp::from_secs(10), "a", foreign, first),
         // Names are added, in the file and by a task.
-        change(15, "b", foreign, first),
-        change(20, "c", foreign, lan),
-        task(20, "c"),
+        change(Timestamp::from_secs(15), "b", foreign, first),
+        change(Timestamp::from_secs(20), "c", foreign, lan),
+        task(Timestamp::from_secs(20), "c"),
         // A record is repaired, and another one gets a source.
-        change(25, "a", foreign, first),
-        change(30, "b", first, lan),
-        task(30, "b"),
+        change(Timestamp::from_secs(25), "a", foreign, first),
+        change(Timestamp::from_secs(30), "b", first, lan),
+        task(Timestamp::from_secs(30), "b"),
         // The address changes. One record was correct from the start, and another one follows late.
-        change(40, "d", first, second),
-        change(70, "a", first, second),
-        change(90, "a", second, first),
+        change(Timestamp::from_secs(40), "d", first, second),
+        change(Timestamp::from_secs(70), "a", first, second),
+        change(Timestamp::from_secs(90), "a", second, first),
     ];
 
     let text =
@@ -771,7 +791,7 @@ fn the_timeline_only_has_changes_of_the_address() {
 fn the_history_lists_the_latest_hundred_entries() {
     let event = |number: u64| {
         HistoryEvent::new(
-            number,
+            Timestamp::from_secs(number),
             None,
             HistoryEventDetails::Config { cause: format!("#{number}.") },
         )
@@ -791,7 +811,10 @@ fn an_address_ends_when_only_new_names_get_another_one() {
             HistoryEventDetails::Changed { from: Some(Vec::new()), to: vec![to.into()] },
         )
     };
-    let events = [created(10, "old", "203.0.113.1"), created(40, "new", "203.0.113.2")];
+    let events = [
+        created(Timestamp::from_secs(10), "old", "203.0.113.1"),
+        created(Timestamp::from_secs(40), "new", "203.0.113.2"),
+    ];
 
     let status = checked(vec![up_to_date("new")]);
     let text = visible_text(&shown_to(PageViewer::Reader, &status, &events, history_page));
@@ -807,11 +830,18 @@ fn a_partly_paused_name_is_not_up_to_date_and_a_task_counts_as_its_last_change()
     let mut paused = RecordStatus { state: RecordState::Paused, ..up_to_date("a") };
     paused.record.rtype = "AAAA".into();
     let mut status = DaemonStatus {
-        at: 100,
-        ..checked(vec![RecordStatus { changed: Some(10), ..up_to_date("a") }, paused])
+        at: Timestamp::from_secs(100),
+        ..checked(vec![
+            RecordStatus { changed: Some(Timestamp::from_secs(10)), ..up_to_date("a") },
+            paused,
+        ])
     };
     let details = HistoryEventDetails::Changed { from: None, to: vec!["203.0.113.7".into()] };
-    status.add_earlier_changes(&[HistoryEvent::new(95, subject("a"), details)]);
+    status.add_earlier_changes(&[HistoryEvent::new(
+        Timestamp::from_secs(95),
+        subject("a"),
+        details,
+    )]);
 
     let text = visible_text(&shown(&status, &[]));
     assert!(text.contains("203.0.113.7 paused Partly paused 5 seconds ago"), "{text}");
@@ -820,15 +850,16 @@ fn a_partly_paused_name_is_not_up_to_date_and_a_task_counts_as_its_last_change()
 #[test]
 fn the_events_are_limited_and_include_those_of_other_processes() {
     let event = |at| HistoryEvent::new(at, None, HistoryEventDetails::ConfigRight);
-    let times =
-        |recent: &RecentEvents| recent.read().iter().map(|event| event.at).collect::<Vec<_>>();
+    let times = |recent: &RecentEvents| {
+        recent.read().iter().map(|event| event.at.as_secs()).collect::<Vec<_>>()
+    };
 
     // More events are kept if the timeline needs them.
     for (pause, kept) in [(86_400, 1_000), (1_296, 2_001), (1, 10_000)] {
         let all: Vec<u64> = (0..10_100).map(|number| number * pause).collect();
         let recent = RecentEvents::default();
         for at in &all {
-            recent.add(&event(*at));
+            recent.add(&event(Timestamp::from_secs(*at)));
         }
         assert_eq!(times(&recent), all[all.len() - kept..]);
     }
@@ -837,12 +868,12 @@ fn the_events_are_limited_and_include_those_of_other_processes() {
     let mut history = dynflare_report::history::History::open(folder.path());
     let recent = RecentEvents::new(Some(folder.path().to_owned()));
     for at in [1, 2] {
-        assert!(history.extend([event(at)]).is_none());
+        assert!(history.extend([event(Timestamp::from_secs(at))]).is_none());
         assert_eq!(times(&recent), (1..=at).collect::<Vec<_>>());
     }
 
     // This one could not be saved.
-    recent.add(&event(3));
+    recent.add(&event(Timestamp::from_secs(3)));
     assert_eq!(times(&recent), [1, 2, 3]);
 }
 

@@ -11,6 +11,7 @@ pub(super) use bars::MONTH;
 use crate::page::history::render_summary;
 use crate::page::{PageContent, PageRoute, capitalize, section, text, time, value};
 use bars::{TimelineAddress, TimelinePart, TimelineScale};
+use dynflare_core::Timestamp;
 use dynflare_net::text::quantity::pluralize;
 use dynflare_report::history_entries::text::describe_gap;
 use dynflare_report::history_entries::{
@@ -27,7 +28,7 @@ const MAX_ITEMS: usize = 3;
 
 /// The timeline with a summary in words, unless no address and no problem is known.
 pub(super) fn render_timeline(page: PageContent<'_>) -> Markup {
-    let month_ago = page.now.saturating_sub(MONTH);
+    let month_ago = page.now.minus(MONTH);
     let mut periods = Vec::new();
     let mut problems = Vec::new();
     let mut gaps = Vec::new();
@@ -144,7 +145,7 @@ fn render_problem(page: PageContent<'_>, problem: &HistoryProblem<'_>) -> Markup
     }
 }
 
-fn render_gap(page: PageContent<'_>, gap: &Range<u64>) -> Markup {
+fn render_gap(page: PageContent<'_>, gap: &Range<Timestamp>) -> Markup {
     html! {
         p {
             b { (describe_gap(gap)) } " "
@@ -162,7 +163,7 @@ fn render_address(page: PageContent<'_>, address: &TimelineAddress) -> Markup {
     }
 }
 
-fn render_times(page: PageContent<'_>, start: Option<u64>, end: Option<u64>) -> Markup {
+fn render_times(page: PageContent<'_>, start: Option<Timestamp>, end: Option<Timestamp>) -> Markup {
     html! {
         @match (start, end) {
             (Some(start), Some(end)) if start < end => {
@@ -234,7 +235,7 @@ fn summarize_problems(problems: &[HistoryProblem<'_>]) -> String {
     }
 }
 
-fn summarize_gaps(gaps: &[Range<u64>]) -> String {
-    let seconds = gaps.iter().map(|gap| gap.end.saturating_sub(gap.start));
-    describe_gap(&(0..seconds.fold(0, u64::saturating_add)))
+fn summarize_gaps(gaps: &[Range<Timestamp>]) -> String {
+    let seconds = gaps.iter().map(|gap| gap.end.since(gap.start));
+    describe_gap(&(Timestamp::EPOCH..seconds.fold(Timestamp::EPOCH, Timestamp::plus)))
 }

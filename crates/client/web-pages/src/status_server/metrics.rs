@@ -8,6 +8,7 @@
 use Samples::{
     Counts, Health, Labelled, PerAddress, PerRecord, PerSource, PerTrigger, RoundDurations, Single,
 };
+use dynflare_core::Timestamp;
 use dynflare_core::saved_state::dns_finding::DnsFinding;
 use dynflare_net::http_server::metrics::{
     MetricFamily, MetricKind, MetricsFormat, Sample, head, sample, to_sample_value, write,
@@ -67,7 +68,7 @@ impl Metric {
         Self { name, kind, help, labels, samples }
     }
 
-    fn family(&self, status: &DaemonStatus, now: u64) -> MetricFamily {
+    fn family(&self, status: &DaemonStatus, now: Timestamp) -> MetricFamily {
         let Self { name, kind, help, labels, samples } = *self;
         let with_label = |label: &String, value: u64| (vec![label.clone()], to_sample_value(value));
         let samples = match samples {
@@ -124,7 +125,7 @@ pub const METRICS: &[Metric] = &[
     gauge(
         "dynflare_address_since_timestamp_seconds",
         "Unix time of the last address change.",
-        PerAddress(|address| address.since),
+        PerAddress(|address| address.since.map(Timestamp::as_secs)),
     ),
     counter(
         "dynflare_api_requests",
@@ -161,12 +162,12 @@ pub const METRICS: &[Metric] = &[
     gauge(
         "dynflare_last_fine_round_timestamp_seconds",
         "Unix time of the last successful check.",
-        Single(|status| status.fine),
+        Single(|status| status.fine.map(Timestamp::as_secs)),
     ),
     gauge(
         "dynflare_last_turn_timestamp_seconds",
         "Unix time when the daemon was last active.",
-        Single(|status| Some(status.at)),
+        Single(|status| Some(status.at.as_secs())),
     ),
     gauge(
         "dynflare_lease_held",
@@ -176,7 +177,7 @@ pub const METRICS: &[Metric] = &[
     gauge(
         "dynflare_next_round_timestamp_seconds",
         "Unix time of the next planned check.",
-        Single(|status| Some(status.next.as_ref()?.at)),
+        Single(|status| Some(status.next.as_ref()?.at.as_secs())),
     ),
     counter(
         "dynflare_notifications_failed",
@@ -191,7 +192,7 @@ pub const METRICS: &[Metric] = &[
     gauge(
         "dynflare_record_changed_timestamp_seconds",
         "Unix time of the record's last change.",
-        PerRecord(|record| record.changed),
+        PerRecord(|record| record.changed.map(Timestamp::as_secs)),
     ),
     gauge(
         "dynflare_record_confirmed",
@@ -242,7 +243,7 @@ pub const METRICS: &[Metric] = &[
     gauge(
         "dynflare_start_timestamp_seconds",
         "Unix time when the daemon started.",
-        Single(|status| Some(status.started)),
+        Single(|status| Some(status.started.as_secs())),
     ),
     counter(
         "dynflare_trigger_fired",
@@ -304,9 +305,8 @@ fn confirmed(record: &RecordStatus) -> Option<u64> {
     }
 }
 
-/// The complete response body. Metrics without samples are omitted. `now` is in seconds since
-/// 1970-01-01 UTC.
-pub fn page(status: &DaemonStatus, now: u64, format: MetricsFormat) -> String {
+/// The complete response body. Metrics without samples are omitted.
+pub fn page(status: &DaemonStatus, now: Timestamp, format: MetricsFormat) -> String {
     let mut page = String::new();
     for metric in METRICS {
         let family = metric.family(status, now);

@@ -13,6 +13,7 @@ use crate::page::{
 use crate::status_server::metrics;
 use crate::status_server::page_thread::PageThread;
 use dynflare_config::Settings;
+use dynflare_core::Timestamp;
 use dynflare_net::http_server::host_header::{host_name, is_local_host};
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
 use dynflare_net::http_server::metrics::MetricsFormat;
@@ -244,7 +245,7 @@ pub fn unknown_host(host: &str) -> ServerResponse {
     )
 }
 
-fn health(status: &DaemonStatus, now: u64) -> ServerResponse {
+fn health(status: &DaemonStatus, now: Timestamp) -> ServerResponse {
     let health = status.health(now);
     let code = if health.is_ok() { 200 } else { 503 };
     let body = json!({

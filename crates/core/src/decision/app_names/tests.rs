@@ -1,6 +1,7 @@
 //! The rows that depend on both families, or on what an earlier round has saved.
 
 use super::*;
+use crate::Timestamp;
 use crate::desired::OwnerMark;
 use crate::desired::app_rules::AppRules;
 use crate::desired::apps::{AppNameList, PlatformAnswer, RequestedName};
@@ -133,7 +134,11 @@ fn a_family_that_the_app_lacks_is_only_a_conflict_on_its_own() {
 fn an_adoption_lasts_until_the_source_label_changes() {
     let mut case = Case::with_records(&["203.0.113.6"]);
     let key = AccountRrSetKey { account: "home".into(), key: case.records[0].key.clone() };
-    case.state.note_known(&key, &KnownValues::new(vec!["203.0.113.6".into()], Vec::new()), 0);
+    case.state.note_known(
+        &key,
+        &KnownValues::new(vec!["203.0.113.6".into()], Vec::new()),
+        Timestamp::EPOCH,
+    );
     assert_eq!(case.results(), ["update"; 2]);
 
     case.state.note_adopted(&key, &case.rules);
@@ -150,7 +155,7 @@ fn an_annotation_counts_as_a_label_and_the_host_of_an_ingress_as_a_site() {
     let request = RequestedName { name: name(APP), app: "web".into(), options: BTreeMap::new() };
     let list = AppNameList { part: "ingresses".into(), names: vec![request] };
     let answer = PlatformAnswer { lists: [list].into(), ..PlatformAnswer::default() };
-    case.state.apps.note_answer("kubernetes", &answer, 0, 600);
+    case.state.apps.note_answer("kubernetes", &answer, Timestamp::EPOCH, 600);
     assert_eq!(case.results(), ["leave"; 2]);
 
     case.state.apps.note_labelled("kubernetes", "ingresses", name(APP));

@@ -9,6 +9,7 @@
 //! | `last_look` | when a look was made that need not be repeated for an hour |
 //! | `last_difference` | when DNS was last overdue; a day later, a warning is news again |
 
+use crate::Timestamp;
 use crate::decision::dns_rule::{DAY, DnsFacts, DnsObservation, DnsProvider, DnsVerdict};
 use crate::saved_state::dns_finding::{DnsAnswers, DnsDifference, DnsFinding, DnsObstacle};
 use crate::saved_state::dns_state::{DnsState, DnsWarningKind, HOUR};
@@ -158,13 +159,13 @@ impl DnsFacts<'_> {
     }
 
     /// `last_difference` after a check without an alarm: now, if this check has ended one.
-    fn end_of_alarm(&self, earlier: &DnsState) -> Option<u64> {
+    fn end_of_alarm(&self, earlier: &DnsState) -> Option<Timestamp> {
         if earlier.is_overdue() { Some(self.now) } else { earlier.last_difference }
     }
 
     /// The current time, unless the saved one is less than an hour old. So the state need not be
     /// written after each check.
-    fn renewed_hourly(&self, saved: Option<u64>) -> Option<u64> {
+    fn renewed_hourly(&self, saved: Option<Timestamp>) -> Option<Timestamp> {
         if self.is_within(saved, HOUR) { saved } else { Some(self.now) }
     }
 }

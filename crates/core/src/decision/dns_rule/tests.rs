@@ -4,6 +4,7 @@ use super::DnsWarningKind::{
     NeverSeen, OnlyIpv4Seen, SomeAnswers, UnknownAge, UnknownProxyAddress,
 };
 use super::*;
+use crate::Timestamp;
 use crate::name::DomainName;
 use crate::record::RrSetKey;
 use crate::saved_state::dns_finding::{DnsDifference, DnsFinding};
@@ -41,8 +42,8 @@ impl Record {
             has_routing_lines: false,
             has_working_ipv4: false,
             publication_time: None,
-            written: Some(0),
-            now: HOUR,
+            written: Some(Timestamp::EPOCH),
+            now: Timestamp::from_secs(HOUR),
         };
         Self { values: vec![OWN.into()], facts, state: DnsState::default() }
     }
@@ -116,7 +117,7 @@ fn only_a_proven_record_is_an_error_and_the_proof_outlasts_a_new_address() {
         let mut record = Record::proven_at(provider);
         assert_eq!(record.change("203.0.113.8"), Verdict::NotAsked);
         assert_eq!(record.check(&[OWN]), Verdict::Recent);
-        record.facts.now += HOUR;
+        record.facts.now = record.facts.now.plus(HOUR);
         assert_eq!(record.check(&[OWN]), Verdict::Error);
     }
     assert_eq!(Record::at(DnsProvider::Cloudflare).check(&[""]), Verdict::Error);
@@ -128,7 +129,7 @@ fn the_previous_address_is_proof_too() {
     for address in [OWN, "203.0.113.8", "203.0.113.8"] {
         record.change(address);
     }
-    record.facts.now += HOUR;
+    record.facts.now = record.facts.now.plus(HOUR);
 
     assert_eq!(record.check(&[OTHER]), Verdict::Warning(NeverSeen));
     assert_eq!(record.check(&[OWN]), Verdict::Error);
@@ -144,9 +145,9 @@ fn each_kind_of_provider_has_its_time_to_publish() {
     ] {
         let mut record = Record::proven_at(provider);
         record.change("203.0.113.8");
-        record.facts.now += seconds - 1;
+        record.facts.now = record.facts.now.plus(seconds - 1);
         assert_eq!(record.check(&[OWN]), Verdict::Recent);
-        record.facts.now += 1;
+        record.facts.now = record.facts.now.plus(1);
         assert_eq!(record.check(&[OWN]), Verdict::Error);
     }
 }
@@ -157,11 +158,11 @@ fn a_slow_provider_causes_no_error_within_its_own_time_to_publish() {
     record.facts.publication_time = Some(HOUR);
     record.change("203.0.113.8");
 
-    record.facts.now += HOUR;
+    record.facts.now = record.facts.now.plus(HOUR);
     assert_eq!(record.check(&[OWN]), Verdict::Recent);
     assert!(!record.needs_repeat(&[OWN], PushRepeats::default()));
 
-    record.facts.now += 60;
+    record.facts.now = record.facts.now.plus(60);
     assert_eq!(record.check(&[OWN]), Verdict::Error);
 }
 
@@ -196,9 +197,9 @@ fn silence_keeps_a_difference_for_a_day_and_never_an_agreement() {
         assert_eq!(record.check(&[""]), Verdict::Error);
         assert_eq!(record.state.take_news(), Some(DnsNews::Problem));
 
-        record.facts.now += 23 * HOUR;
+        record.facts.now = record.facts.now.plus(23 * HOUR);
         assert_eq!(record.fail_to_look(obstacle), Verdict::Error);
-        record.facts.now += HOUR;
+        record.facts.now = record.facts.now.plus(HOUR);
         assert_eq!(record.fail_to_look(obstacle), Verdict::CannotTell(obstacle));
         assert_eq!(record.state.take_news(), None);
     }
@@ -228,7 +229,7 @@ fn a_lasting_reason_and_a_new_address_end_an_error_without_a_recovery() {
 fn a_warning_is_notified_again_only_after_a_good_day() {
     let mut record = Record::proven_at(DnsProvider::Readable);
     let mut news_after = |hours, answers: &[&str]| {
-        record.facts.now += hours * HOUR;
+        record.facts.now = record.facts.now.plus(hours * HOUR);
         record.check(answers);
         record.state.take_news()
     };
@@ -249,7 +250,7 @@ fn an_error_that_alternates_with_a_warning_has_one_start_and_one_end() {
         record.state.take_news()
     });
 
-    let recovery = Some(DnsNews::Recovered { since: HOUR });
+    let recovery = Some(DnsNews::Recovered { since: Timestamp::from_secs(HOUR) });
     assert_eq!(news, [Some(DnsNews::Problem), Some(DnsNews::Problem), None, None, recovery]);
 }
 
@@ -265,13 +266,13 @@ fn the_return_from_an_error_to_an_earlier_warning_is_news() {
 #[test]
 fn without_the_time_of_the_write_a_difference_is_a_warning_that_is_not_notified() {
     // An update notes the time at which it has first read the values, and a plan notes nothing.
-    for written in [Some(HOUR), None] {
+    for written in [Some(Timestamp::from_secs(HOUR)), None] {
         let mut record = Record::at(DnsProvider::Cloudflare);
         record.facts.written = written;
         assert_eq!(record.check(&[OTHER]), Verdict::Warning(UnknownAge));
         assert_eq!((record.state.take_news(), record.state.last_difference), (None, None));
 
-        record.facts.now += 300;
+        record.facts.now = record.facts.now.plus(300);
         assert_eq!(record.check(&[OTHER]), Verdict::Error);
     }
 }
@@ -301,7 +302,8 @@ fn a_private_address_need_not_be_in_public_dns() {
 
 #[test]
 fn a_missing_record_that_was_never_seen_gets_one_repeat() {
-    let repeated = PushRepeats { last: Some(0), without_effect: 1, ..PushRepeats::default() };
+    let repeated =
+        PushRepeats { last: Some(Timestamp::EPOCH), without_effect: 1, ..PushRepeats::default() };
     let mut record =
         Record { values: vec!["2001:db8::7".into()], ..Record::at(DnsProvider::WriteOnly) };
     record.facts.has_working_ipv4 = true;
@@ -313,7 +315,10 @@ fn a_missing_record_that_was_never_seen_gets_one_repeat() {
 
     let record = Record::proven_at(DnsProvider::WriteOnly);
     assert!(record.needs_repeat(&[""], repeated));
-    assert!(!record.needs_repeat(&[""], PushRepeats { last: Some(1), ..repeated }));
+    assert!(
+        !record
+            .needs_repeat(&[""], PushRepeats { last: Some(Timestamp::from_secs(1)), ..repeated })
+    );
     assert!(!record.needs_repeat(&[OWN, ""], PushRepeats::default()));
 }
 
@@ -321,7 +326,7 @@ fn a_missing_record_that_was_never_seen_gets_one_repeat() {
 fn repeats_neither_postpone_nor_interrupt_an_error() {
     let mut record = Record::proven_at(DnsProvider::WriteOnly);
     let verdicts = [0, 200, 200, 200].map(|seconds| {
-        record.facts.now += seconds;
+        record.facts.now = record.facts.now.plus(seconds);
         record.facts.written = Some(record.facts.now);
         record.check(&[""])
     });
@@ -331,7 +336,7 @@ fn repeats_neither_postpone_nor_interrupt_an_error() {
 #[test]
 fn looks_wait_for_an_hour_unless_they_can_show_something_new() {
     let is_due_after =
-        |record: &Record, seconds| record.state.is_look_due(record.facts.now + seconds);
+        |record: &Record, seconds| record.state.is_look_due(record.facts.now.plus(seconds));
 
     let mut readable = Record::proven_at(DnsProvider::Readable);
     assert!(!is_due_after(&readable, HOUR - 1) && is_due_after(&readable, HOUR));
@@ -357,7 +362,7 @@ fn a_further_check_with_the_same_answers_leaves_the_state_as_it_is() {
             record.check(answers);
             let earlier = record.state.clone();
 
-            record.facts.now += 300;
+            record.facts.now = record.facts.now.plus(300);
             record.check(answers);
             assert_eq!(record.state, earlier, "{provider:?} {answers:?}");
         }
@@ -374,11 +379,14 @@ fn a_finding_without_a_state_keeps_its_meaning() {
 
     let mut record = saved(DnsProvider::Readable, DnsFinding::Agrees);
     record.change("203.0.113.8");
-    record.facts.now += HOUR;
+    record.facts.now = record.facts.now.plus(HOUR);
     assert_eq!(record.check(&[OTHER]), Verdict::Error);
 
-    let alarm =
-        DnsFinding::Differs(DnsDifference { values: Vec::new(), since: 5, is_sent_again: false });
+    let alarm = DnsFinding::Differs(DnsDifference {
+        values: Vec::new(),
+        since: Timestamp::from_secs(5),
+        is_sent_again: false,
+    });
     for (provider, verdict, news) in [
         (DnsProvider::Cloudflare, Verdict::Error, None),
         (DnsProvider::Readable, Verdict::Warning(NeverSeen), Some(DnsNews::Problem)),
@@ -391,7 +399,10 @@ fn a_finding_without_a_state_keeps_its_meaning() {
         assert_eq!((record.check(&[""]), record.state.take_news()), (verdict, news));
 
         record.check(&[OWN]);
-        assert_eq!(record.state.take_news(), Some(DnsNews::Recovered { since: 5 }));
+        assert_eq!(
+            record.state.take_news(),
+            Some(DnsNews::Recovered { since: Timestamp::from_secs(5) })
+        );
     }
 }
 
@@ -438,10 +449,13 @@ fn news_that_were_not_sent_are_news_again() {
 #[test]
 fn a_forced_repeat_is_saved_and_holds_the_next_one_for_an_hour() {
     let mut state = DnsState::default();
-    assert_eq!((state.forced_repeat_wait(0), state.essence().is_some()), (0, false));
+    assert_eq!((state.forced_repeat_wait(Timestamp::EPOCH), state.essence().is_some()), (0, false));
 
-    state.note_forced_repeat(0);
-    assert_eq!((state.forced_repeat_wait(600), state.essence().is_some()), (3_000, true));
+    state.note_forced_repeat(Timestamp::EPOCH);
+    assert_eq!(
+        (state.forced_repeat_wait(Timestamp::from_secs(600)), state.essence().is_some()),
+        (3_000, true)
+    );
 }
 
 #[test]
@@ -457,13 +471,16 @@ fn a_failed_update_ends_an_agreement_but_no_error() {
 fn a_warning_outlasts_silence_and_ends_if_the_record_needs_no_values() {
     let mut record = Record::at(DnsProvider::Readable);
     record.check(&[OTHER]);
-    record.facts.now += HOUR;
+    record.facts.now = record.facts.now.plus(HOUR);
     assert_eq!(record.fail_to_look(DnsObstacle::Silence), Verdict::Warning(NeverSeen));
-    assert_eq!(record.state.differs_since, Some(HOUR));
+    assert_eq!(record.state.differs_since, Some(Timestamp::from_secs(HOUR)));
 
     assert_eq!(record.observe(DnsObservation::NoValues), Verdict::NotAsked);
     let DnsState { warning, differs_since, last_difference, .. } = record.state;
-    assert_eq!((warning, differs_since, last_difference), (None, None, Some(2 * HOUR)));
+    assert_eq!(
+        (warning, differs_since, last_difference),
+        (None, None, Some(Timestamp::from_secs(2 * HOUR)))
+    );
 }
 
 #[test]

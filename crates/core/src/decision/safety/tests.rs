@@ -1,6 +1,7 @@
 //! Tests of each limit at its boundary.
 
 use super::{SafetyLimits, SafetyRefusal, check, corrections, has_returned};
+use crate::Timestamp;
 use crate::name::DomainName;
 use crate::plan::PlanEffect;
 use crate::quorum;
@@ -12,7 +13,7 @@ use alloc::vec;
 use alloc::vec::Vec;
 use core::time::Duration;
 
-const NOW: u64 = 1_800_000_000;
+const NOW: Timestamp = Timestamp::from_secs(1_800_000_000);
 const A: &str = "198.51.100.1";
 const B: &str = "198.51.100.2";
 const C: &str = "198.51.100.3";
@@ -31,7 +32,7 @@ fn flip(from: &str, to: &str) -> PlanEffect {
     effect(RecordType::A, &[from], &[to])
 }
 
-fn past(at: u64, from: &[&str], to: &[&str]) -> PastChange {
+fn past(at: Timestamp, from: &[&str], to: &[&str]) -> PastChange {
     PastChange { at, from: strings(from), to: strings(to) }
 }
 
@@ -127,23 +128,23 @@ fn refuses_a_returning_value_until_the_window_ends() {
     let recent = [past(NOW, &[A], &[B])];
     for age in [0, 1, 899] {
         let flapping = SafetyRefusal::Flapping { value: A.to_owned(), wait: 900 - age };
-        assert_eq!(check(&flip(B, A), &recent, NOW + age, &limits()), Err(flapping), "{age}");
+        assert_eq!(check(&flip(B, A), &recent, NOW.plus(age), &limits()), Err(flapping), "{age}");
     }
     for age in [900, 901, 86_400] {
-        assert_eq!(check(&flip(B, A), &recent, NOW + age, &limits()), Ok(()), "{age}");
+        assert_eq!(check(&flip(B, A), &recent, NOW.plus(age), &limits()), Ok(()), "{age}");
     }
 }
 
 #[test]
 fn a_change_to_a_third_address_is_no_flapping() {
-    assert_eq!(check(&flip(B, C), &[past(NOW, &[A], &[B])], NOW + 1, &limits()), Ok(()));
+    assert_eq!(check(&flip(B, C), &[past(NOW, &[A], &[B])], NOW.plus(1), &limits()), Ok(()));
 }
 
 #[test]
 fn a_return_after_a_third_address_is_flapping() {
-    let recent = [past(NOW, &[A], &[B]), past(NOW + 60, &[B], &[C])];
+    let recent = [past(NOW, &[A], &[B]), past(NOW.plus(60), &[B], &[C])];
     assert!(matches!(
-        check(&flip(C, A), &recent, NOW + 120, &limits()),
+        check(&flip(C, A), &recent, NOW.plus(120), &limits()),
         Err(SafetyRefusal::Flapping { wait: 780, .. })
     ));
 }
@@ -151,14 +152,14 @@ fn a_return_after_a_third_address_is_flapping() {
 #[test]
 fn the_window_starts_with_the_last_removal_of_the_value() {
     let recent =
-        [past(NOW, &[A], &[B]), past(NOW + 1000, &[B], &[A]), past(NOW + 2000, &[A], &[B])];
+        [past(NOW, &[A], &[B]), past(NOW.plus(1000), &[B], &[A]), past(NOW.plus(2000), &[A], &[B])];
     let refusal = Err(SafetyRefusal::Flapping { value: A.to_owned(), wait: 800 });
-    assert_eq!(check(&flip(B, A), &recent, NOW + 2100, &limits()), refusal);
+    assert_eq!(check(&flip(B, A), &recent, NOW.plus(2100), &limits()), refusal);
 }
 
 #[test]
 fn repeating_a_change_that_was_reverted_is_no_flapping() {
-    assert_eq!(check(&flip(A, B), &[past(NOW, &[A], &[B])], NOW + 1, &limits()), Ok(()));
+    assert_eq!(check(&flip(A, B), &[past(NOW, &[A], &[B])], NOW.plus(1), &limits()), Ok(()));
 }
 
 #[test]
@@ -166,21 +167,21 @@ fn never_delays_adding_a_deleted_value_again() {
     // The value was deleted because there was no address. Now the address is back, and waiting
     // would leave the name without one.
     let recent = [past(NOW, &[A], &[])];
-    assert_eq!(check(&effect(RecordType::A, &[], &[A]), &recent, NOW + 1, &limits()), Ok(()));
+    assert_eq!(check(&effect(RecordType::A, &[], &[A]), &recent, NOW.plus(1), &limits()), Ok(()));
 }
 
 #[test]
 fn only_a_recent_return_as_the_last_replacement_is_part_of_an_alternation() {
-    let (away, back) = (past(NOW, &[A], &[B]), past(NOW + 899, &[B], &[A]));
+    let (away, back) = (past(NOW, &[A], &[B]), past(NOW.plus(899), &[B], &[A]));
     for (recent, expected) in [
         (vec![], false),
         (vec![away.clone()], false),
         (vec![away.clone(), back.clone()], true),
-        (vec![away.clone(), past(NOW + 900, &[B], &[A])], false),
-        (vec![away.clone(), back.clone(), past(NOW + 900, &[], &[])], true),
-        (vec![away.clone(), back, past(NOW + 900, &[A], &[C])], false),
-        (vec![away, past(NOW + 1, &[B], &[C]), past(NOW + 2, &[C], &[A])], true),
-        (vec![past(NOW, &[A], &[]), past(NOW + 1, &[], &[A])], false),
+        (vec![away.clone(), past(NOW.plus(900), &[B], &[A])], false),
+        (vec![away.clone(), back.clone(), past(NOW.plus(900), &[], &[])], true),
+        (vec![away.clone(), back, past(NOW.plus(900), &[A], &[C])], false),
+        (vec![away, past(NOW.plus(1), &[B], &[C]), past(NOW.plus(2), &[C], &[A])], true),
+        (vec![past(NOW, &[A], &[]), past(NOW.plus(1), &[], &[A])], false),
     ] {
         assert_eq!(has_returned(RecordType::A, &recent, 900), expected, "{recent:?}");
     }
@@ -197,7 +198,7 @@ fn alternating_sources_cause_at_most_one_change() {
     let mut recent: Vec<PastChange> = vec![];
     let mut current = A;
     for cycle in 0..10 {
-        let now = NOW + cycle * 60;
+        let now = NOW.plus(cycle * 60);
         let address = if cycle % 2 == 0 { B } else { A };
         if address != current && check(&flip(current, address), &recent, now, &limits()).is_ok() {
             recent.push(past(now, &[current], &[address]));
@@ -209,26 +210,26 @@ fn alternating_sources_cause_at_most_one_change() {
 
 #[test]
 fn permits_ten_changes_in_an_hour() {
-    let made = |count: u64| (0..count).map(|at| past(NOW + at, &[A], &[B])).collect::<Vec<_>>();
-    assert_eq!(check(&flip(B, C), &made(9), NOW + 100, &limits()), Ok(()));
+    let made = |count: u64| (0..count).map(|at| past(NOW.plus(at), &[A], &[B])).collect::<Vec<_>>();
+    assert_eq!(check(&flip(B, C), &made(9), NOW.plus(100), &limits()), Ok(()));
     let refusal = Err(SafetyRefusal::Rate { limit: 10, wait: 3500 });
-    assert_eq!(check(&flip(B, C), &made(10), NOW + 100, &limits()), refusal);
+    assert_eq!(check(&flip(B, C), &made(10), NOW.plus(100), &limits()), refusal);
     assert_eq!(
-        check(&flip(B, C), &made(10), NOW + 3599, &limits()),
+        check(&flip(B, C), &made(10), NOW.plus(3599), &limits()),
         Err(SafetyRefusal::Rate { limit: 10, wait: 1 })
     );
-    assert_eq!(check(&flip(B, C), &made(10), NOW + 3600, &limits()), Ok(()));
+    assert_eq!(check(&flip(B, C), &made(10), NOW.plus(3600), &limits()), Ok(()));
 }
 
 #[test]
 fn above_the_limit_waits_until_enough_changes_are_old() {
-    let recent: Vec<_> = (0..12).map(|at| past(NOW + at * 10, &[A], &[B])).collect();
-    let now = NOW + 200;
+    let recent: Vec<_> = (0..12).map(|at| past(NOW.plus(at * 10), &[A], &[B])).collect();
+    let now = NOW.plus(200);
     let Err(SafetyRefusal::Rate { wait, .. }) = check(&flip(B, C), &recent, now, &limits()) else {
         panic!("the change is refused")
     };
-    assert!(check(&flip(B, C), &recent, now + wait - 1, &limits()).is_err());
-    assert_eq!(check(&flip(B, C), &recent, now + wait, &limits()), Ok(()));
+    assert!(check(&flip(B, C), &recent, now.plus(wait - 1), &limits()).is_err());
+    assert_eq!(check(&flip(B, C), &recent, now.plus(wait), &limits()), Ok(()));
 }
 
 #[test]
@@ -243,28 +244,31 @@ fn a_rate_limit_of_zero_refuses_all_changes() {
 #[test]
 fn a_clock_set_back_does_not_block_changes_forever() {
     let year = 365 * 86_400;
-    let ahead: Vec<_> = (0..20).map(|at| past(NOW + year + at, &[B], &[A])).collect();
+    let ahead: Vec<_> = (0..20).map(|at| past(NOW.plus(year + at), &[B], &[A])).collect();
     assert_eq!(check(&flip(A, B), &ahead, NOW, &limits()), Ok(()));
-    let step = [past(NOW + 5, &[B], &[A])];
+    let step = [past(NOW.plus(5), &[B], &[A])];
     assert!(matches!(
         check(&flip(A, B), &step, NOW, &limits()),
         Err(SafetyRefusal::Flapping { wait: 895, .. })
     ));
-    assert_eq!(check(&flip(A, B), &[past(0, &[B], &[A])], NOW, &limits()), Ok(()));
-    assert_eq!(check(&flip(A, B), &[past(u64::MAX, &[B], &[A])], 0, &limits()), Ok(()));
+    assert_eq!(check(&flip(A, B), &[past(Timestamp::EPOCH, &[B], &[A])], NOW, &limits()), Ok(()));
+    assert_eq!(
+        check(&flip(A, B), &[past(Timestamp::MAX, &[B], &[A])], Timestamp::EPOCH, &limits()),
+        Ok(())
+    );
 }
 
 #[test]
 fn reports_problems_that_need_the_user_first() {
-    let recent: Vec<_> = (0..10).map(|at| past(NOW + at, &["10.0.0.1"], &[B])).collect();
+    let recent: Vec<_> = (0..10).map(|at| past(NOW.plus(at), &["10.0.0.1"], &[B])).collect();
     let bad = effect(RecordType::A, &[A, B, C], &["10.0.0.1"]);
     assert!(matches!(
-        check(&bad, &recent, NOW + 10, &limits()),
+        check(&bad, &recent, NOW.plus(10), &limits()),
         Err(SafetyRefusal::Address { .. })
     ));
     let many = effect(RecordType::A, &[A, B], &[]);
     assert!(matches!(
-        check(&many, &recent, NOW + 10, &limits()),
+        check(&many, &recent, NOW.plus(10), &limits()),
         Err(SafetyRefusal::Deletions { .. })
     ));
 }
@@ -293,7 +297,7 @@ fn a_correction_writes_the_values_of_the_change_before_it_and_counts_for_an_hour
         [(&[A][..], &[A][..], 3599, 1), (&[A], &[A], 3600, 0), (&[A], &[B], 0, 0), (&[], &[], 0, 0)]
     {
         let recent = [past(NOW, &[C], first), past(NOW, &[C], second)];
-        assert_eq!(corrections(&recent, NOW + age).count(), expected, "{recent:?} {age}");
+        assert_eq!(corrections(&recent, NOW.plus(age)).count(), expected, "{recent:?} {age}");
     }
 }
 

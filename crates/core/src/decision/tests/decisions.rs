@@ -1,6 +1,7 @@
 //! Tests of decisions: the evidence for managed records, the proof for deletions, policies and
 //! safety checks.
 
+use crate::Timestamp;
 use crate::decision::safety::{SafetyLimits, SafetyRefusal};
 use crate::decision::{DecisionInput, RemovalCause, UpdateDecision, decide};
 use crate::desired::record_policy::{CleanupPolicy, RecordPolicy};
@@ -19,7 +20,7 @@ use alloc::string::{String, ToString};
 use alloc::vec;
 use alloc::vec::Vec;
 
-const NOW: u64 = 1_800_000_000;
+const NOW: Timestamp = Timestamp::from_secs(1_800_000_000);
 
 fn strings(values: &[&str]) -> Vec<String> {
     values.iter().map(ToString::to_string).collect()
@@ -35,7 +36,7 @@ fn account_key() -> AccountRrSetKey {
 
 fn state(known: &KnownValues) -> SavedState {
     let mut state = SavedState::default();
-    state.note_known(&account_key(), known, NOW - 86_400);
+    state.note_known(&account_key(), known, NOW.minus(86_400));
     state
 }
 
@@ -247,7 +248,7 @@ fn waits_for_the_grace_period_before_it_deletes() {
     assert_eq!(decide(&state, RemovalCause::NoAddress), UpdateDecision::DeleteLater(600));
     assert!(matches!(decide(&state, RemovalCause::Stop), UpdateDecision::Change(_)));
     for at in [600, 300, 0] {
-        state.note_absence(&account_key(), NOW - at, 600);
+        state.note_absence(&account_key(), NOW.minus(at), 600);
     }
     assert!(matches!(decide(&state, RemovalCause::NoAddress), UpdateDecision::Change(_)));
 }

@@ -1,6 +1,7 @@
 //! Random lives of a name: rounds, lost writes, crashes, lost states, and changes by other
 //! programs. Dynflare must never delete a record that it did not create.
 
+use crate::Timestamp;
 use crate::decision::safety::SafetyLimits;
 use crate::decision::{DecisionInput, RemovalCause, UpdateDecision, decide};
 use crate::desired::record_policy::{CleanupPolicy, RecordPolicy};
@@ -46,7 +47,7 @@ struct Life {
     created: Vec<String>,
     next_id: u32,
     state: SavedState,
-    now: u64,
+    now: Timestamp,
     log: Vec<String>,
 }
 
@@ -59,7 +60,7 @@ impl Life {
             created: Vec::new(),
             next_id: 0,
             state: SavedState::default(),
-            now: 1_800_000_000,
+            now: Timestamp::from_secs(1_800_000_000),
             log: Vec::new(),
         }
     }
@@ -161,7 +162,7 @@ impl Life {
 
     /// Dynflare updates the name, or deletes its records if there are no `values`.
     fn round(&mut self, values: &[&str], write: Write) {
-        self.now += 300;
+        self.now = self.now.plus(300);
         let removal = values.is_empty().then_some(RemovalCause::Stop);
         let saved = self.state.clone();
         let current = self.values();

@@ -1,5 +1,6 @@
 //! The rules that `decide_record` adds to `decide`.
 
+use crate::Timestamp;
 use crate::decision::app_names::AppTreatment;
 use crate::decision::safety::{SafetyLimits, SafetyRefusal};
 use crate::decision::{
@@ -21,7 +22,7 @@ use alloc::string::String;
 use alloc::vec;
 use alloc::vec::Vec;
 
-const NOW: u64 = 1_800_000_000;
+const NOW: Timestamp = Timestamp::from_secs(1_800_000_000);
 
 /// The A record of `www.example.org`, which should have the address 192.0.2.7.
 struct Case {
@@ -74,7 +75,7 @@ impl Case {
         }
     }
 
-    fn note_replacement(&mut self, from: &str, to: &str, at: u64) {
+    fn note_replacement(&mut self, from: &str, to: &str, at: Timestamp) {
         let key = self.key.key.clone();
         let effect =
             PlanEffect { key, added: vec![to.into()], removed: vec![from.into()], deletions: 0 };
@@ -154,12 +155,12 @@ fn a_name_of_another_server_is_refused_if_takeovers_are_forbidden() {
 fn a_detected_address_may_return_once() {
     let mut case = Case::new();
     case.existing = vec![record("1", "192.0.2.1", OURS)];
-    case.note_replacement("192.0.2.7", "192.0.2.1", NOW - 180);
+    case.note_replacement("192.0.2.7", "192.0.2.1", NOW.minus(180));
     assert!(is_changed(&case.facts()));
     assert!(is_flapping(&RecordFacts { is_requested: true, ..case.facts() }));
 
-    case.note_replacement("192.0.2.1", "192.0.2.7", NOW - 120);
-    case.note_replacement("192.0.2.7", "192.0.2.1", NOW - 60);
+    case.note_replacement("192.0.2.1", "192.0.2.7", NOW.minus(120));
+    case.note_replacement("192.0.2.7", "192.0.2.1", NOW.minus(60));
     assert!(is_flapping(&case.facts()));
     assert!(is_changed(&RecordFacts { switches_uplinks: true, ..case.facts() }));
 }
@@ -183,7 +184,7 @@ fn corrections_do_not_make_the_highest_limit_a_low_one() {
     case.limits.changes_per_hour = usize::MAX;
     case.existing = vec![record("1", "192.0.2.1", OURS)];
     for age in [180, 120, 60] {
-        case.note_replacement("192.0.2.9", "192.0.2.1", NOW - age);
+        case.note_replacement("192.0.2.9", "192.0.2.1", NOW.minus(age));
     }
     assert!(is_changed(&case.facts()));
 }
@@ -301,7 +302,7 @@ fn a_deleted_value_is_created_again_instead_of_replacing_one_of_others() {
 fn a_refresh_does_not_follow_an_unclear_attempt_that_has_written_the_values() {
     let mut case = Case::new();
     let attempt = case.change_of_set("192.0.2.1").expect("a change");
-    case.state.note_published(&case.key, &case.desired.values, 0);
+    case.state.note_published(&case.key, &case.desired.values, Timestamp::EPOCH);
     let set = rrset(300, &["192.0.2.7"]);
     let input = DecisionInput {
         observed: ObservedRecords::RrSet(&set),

@@ -1,5 +1,6 @@
 //! Names that apps may not share with others.
 
+use crate::Timestamp;
 use crate::decision::{ExistingAddress, refuse_shared_name};
 use crate::desired::{DesiredRrSet, TakeoverPolicy};
 use crate::plan::tests::{OURS, desired, key};
@@ -26,7 +27,7 @@ fn an_address_of_another_server_reserves_the_name_for_both_types() {
         "a deletion"
     );
     let record_key = AccountRrSetKey { account: "cloudflare".into(), key: other_type.clone() };
-    state.note_published(&record_key, &["2001:DB8::1".into()], 0);
+    state.note_published(&record_key, &["2001:DB8::1".into()], Timestamp::EPOCH);
     assert!(!is_refused(&state, None, &wanted), "the saved state knows the other record");
     assert!(is_refused(&state, Some("dynflare:office"), &wanted), "another instance has taken it");
 }

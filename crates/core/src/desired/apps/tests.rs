@@ -1,6 +1,7 @@
 //! Tests of the names that apps request, with a list every minute.
 
 use super::*;
+use crate::Timestamp;
 use alloc::string::ToString;
 use alloc::vec;
 use core::ops::RangeInclusive;
@@ -33,7 +34,12 @@ fn need(names: &AppNames, text: &str) -> Option<AppNeed> {
 /// Notes the same list every minute.
 fn repeat(names: &mut AppNames, platform: &str, requested: &[&str], minutes: RangeInclusive<u64>) {
     minutes.for_each(|minute| {
-        names.note_answer(platform, &with_lists(&[list(requested)]), minute * 60, GRACE);
+        names.note_answer(
+            platform,
+            &with_lists(&[list(requested)]),
+            Timestamp::from_secs(minute * 60),
+            GRACE,
+        );
     });
 }
 
@@ -71,26 +77,41 @@ fn an_unknown_group_keeps_its_names_and_gives_its_apps_time_to_start() {
     let mut names = AppNames::default();
     let part = |part: &str, names: &[&str]| AppNameList { part: part.to_string(), ..list(names) };
     let both = [part("ingresses", &["web.example.org"]), part("services", &["db.example.org"])];
-    names.note_answer("kubernetes", &with_lists(&both), 0, GRACE);
+    names.note_answer("kubernetes", &with_lists(&both), Timestamp::EPOCH, GRACE);
     let empty = [part("ingresses", &[]), part("services", &[])];
     (1..=10).for_each(|minute| {
-        names.note_answer("kubernetes", &with_lists(&empty), minute * 60, GRACE);
+        names.note_answer(
+            "kubernetes",
+            &with_lists(&empty),
+            Timestamp::from_secs(minute * 60),
+            GRACE,
+        );
     });
     // Only the other group has a list, for much longer than the grace period.
     (11..=99).for_each(|minute| {
-        names.note_answer("kubernetes", &with_lists(&empty[1..]), minute * 60, GRACE);
+        names.note_answer(
+            "kubernetes",
+            &with_lists(&empty[1..]),
+            Timestamp::from_secs(minute * 60),
+            GRACE,
+        );
     });
     assert_eq!(need(&names, "db.example.org"), Some(AppNeed::Ended));
     assert_eq!(need(&names, "web.example.org"), Some(AppNeed::Stopped));
     (100..=109).for_each(|minute| {
-        names.note_answer("kubernetes", &with_lists(&empty), minute * 60, GRACE);
+        names.note_answer(
+            "kubernetes",
+            &with_lists(&empty),
+            Timestamp::from_secs(minute * 60),
+            GRACE,
+        );
     });
     assert_eq!(
         need(&names, "web.example.org"),
         Some(AppNeed::Stopped),
         "the grace period starts again"
     );
-    names.note_answer("kubernetes", &with_lists(&empty), 110 * 60, GRACE);
+    names.note_answer("kubernetes", &with_lists(&empty), Timestamp::from_secs(110 * 60), GRACE);
     assert_eq!(need(&names, "web.example.org"), Some(AppNeed::Ended));
 }
 
@@ -101,7 +122,12 @@ fn an_ended_app_is_not_deleted_while_its_platform_is_unknown() {
         let need = |names: &AppNames| names.requests(grace)[&name("web.example.org")].need;
         let note = |names: &mut AppNames, lists: &[AppNameList], minutes: RangeInclusive<u64>| {
             for minute in minutes {
-                names.note_answer("docker", &with_lists(lists), minute * 60, grace);
+                names.note_answer(
+                    "docker",
+                    &with_lists(lists),
+                    Timestamp::from_secs(minute * 60),
+                    grace,
+                );
             }
         };
         note(&mut names, &[list(&["web.example.org"])], 0..=0);
@@ -139,11 +165,11 @@ fn of_several_apps_with_the_same_name_the_first_one_with_options_counts() {
     names.note_answer(
         "docker",
         &with_lists(&[AppNameList { part: String::new(), names: requested }]),
-        0,
+        Timestamp::EPOCH,
         GRACE,
     );
     // This platform comes first in the alphabet.
-    names.note_answer("caddy", &with_lists(&[list(&["web.example.org"])]), 0, GRACE);
+    names.note_answer("caddy", &with_lists(&[list(&["web.example.org"])]), Timestamp::EPOCH, GRACE);
     let app = |names: &AppNames| names.requests(GRACE)[&name("web.example.org")].app.clone();
     assert_eq!(app(&names), "b");
     repeat(&mut names, "docker", &[], 1..=1);
@@ -201,9 +227,9 @@ fn answer(start: &str, names: &[&str]) -> PlatformAnswer {
 
 /// Notes the same answer every minute, each twice.
 fn repeat_answer(names: &mut AppNames, answer: &PlatformAnswer, minutes: RangeInclusive<u64>) {
-    minutes
-        .flat_map(|minute| [minute; 2])
-        .for_each(|minute| names.note_answer("caddy", answer, minute * 60, GRACE));
+    minutes.flat_map(|minute| [minute; 2]).for_each(|minute| {
+        names.note_answer("caddy", answer, Timestamp::from_secs(minute * 60), GRACE);
+    });
 }
 
 const WEB: &str = "web.example.org";
@@ -283,7 +309,7 @@ fn the_source_of_a_stopped_container_applies_while_a_proxy_lists_its_name() {
     let mut names = AppNames::default();
     let mut labelled = list(&["a.example.org"]);
     labelled.names[0].options = pairs(&[("source", "interface:vpn0"), ("ttl", "60")]);
-    names.note_answer(DOCKER, &with_lists(&[labelled]), 0, GRACE);
+    names.note_answer(DOCKER, &with_lists(&[labelled]), Timestamp::EPOCH, GRACE);
     repeat(&mut names, "caddy", &["a.example.org"], 0..=0);
     assert!(names.stopped_containers().is_empty());
 

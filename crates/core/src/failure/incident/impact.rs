@@ -5,6 +5,7 @@
 //! The verdict needs no request: it compares the address with the record's last known values, which
 //! the user may have changed in the provider's dashboard since.
 
+use crate::Timestamp;
 use crate::desired::DesiredRrSet;
 use crate::failure::incident::{Incident, IncidentEntry};
 use alloc::string::String;
@@ -13,7 +14,7 @@ use alloc::string::String;
 /// connection often returns with a new address, and the first attempt may still fail.
 const ALARM_DELAY: u64 = 5 * 60;
 
-/// What a failing A or AAAA record contains. Times are in seconds since 1970-01-01 UTC.
+/// What a failing A or AAAA record contains.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(
     feature = "serde",
@@ -24,7 +25,7 @@ pub enum FailureImpact {
     /// It lacks the address that it should have.
     WrongAddress {
         /// When that was first seen.
-        since: u64,
+        since: Timestamp,
         /// Whether it may have begun earlier, for example between two runs from cron.
         #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "core::ops::Not::not"))]
         or_earlier: bool,
@@ -85,8 +86,7 @@ impl ValueVerdict {
 /// The time for which a record has been outdated. An outage in between does not end it.
 #[derive(Clone, Copy, Debug)]
 struct OutdatedPeriod {
-    /// In seconds since 1970-01-01 UTC.
-    since: u64,
+    since: Timestamp,
     /// Whether it may have begun earlier, for example between two runs from cron.
     or_earlier: bool,
     /// Whether the last result that could compare the values has left no doubt.
@@ -109,7 +109,7 @@ pub struct ImpactTracker {
     earlier_seconds: u64,
     /// When the record first became outdated in its current failure. The old address may have
     /// returned since, but only a successful check makes the daemon healthy again.
-    first_outdated: Option<u64>,
+    first_outdated: Option<Timestamp>,
 }
 
 impl ImpactTracker {
@@ -134,12 +134,12 @@ impl ImpactTracker {
     }
 
     /// Notes the verdict on a result.
-    pub fn note(&mut self, verdict: ValueVerdict, now: u64) {
+    pub fn note(&mut self, verdict: ValueVerdict, now: Timestamp) {
         self.note_verdict(verdict, now);
         self.first_outdated = self.first_outdated.or(self.outdated.map(|period| period.since));
     }
 
-    fn note_verdict(&mut self, verdict: ValueVerdict, now: u64) {
+    fn note_verdict(&mut self, verdict: ValueVerdict, now: Timestamp) {
         let or_earlier = self.verdict != ValueVerdict::Same;
         self.verdict = verdict;
 
@@ -175,7 +175,7 @@ impl ImpactTracker {
 
     /// Notes that this address has changed. While a provider does not answer, its records get no
     /// result, so the last one must not stand.
-    pub fn note_new_address(&mut self, now: u64) {
+    pub fn note_new_address(&mut self, now: Timestamp) {
         if self.verdict == ValueVerdict::Same {
             self.note_verdict(ValueVerdict::Outdated, now);
         } else {
@@ -191,7 +191,7 @@ impl ImpactTracker {
 
     /// Since when the record has been outdated, if the latest result has found it so, certainly or
     /// not.
-    pub fn outdated_since(&self) -> Option<u64> {
+    pub fn outdated_since(&self) -> Option<Timestamp> {
         let is_outdated =
             matches!(self.verdict, ValueVerdict::Outdated | ValueVerdict::ProbablyOutdated);
         self.outdated.filter(|_| is_outdated).map(|period| period.since)
@@ -203,14 +203,14 @@ impl ImpactTracker {
     }
 
     /// For how many seconds of its current failure the record has certainly been outdated.
-    pub fn outdated_seconds(&self, now: u64) -> u64 {
+    pub fn outdated_seconds(&self, now: Timestamp) -> u64 {
         let certain = self.outdated.filter(|period| period.is_certain);
-        let current = certain.map_or(0, |period| now.saturating_sub(period.since));
+        let current = certain.map_or(0, |period| now.since(period.since));
         self.earlier_seconds.saturating_add(current)
     }
 
     /// When the record first became outdated in its current failure.
-    pub fn first_outdated(&self) -> Option<u64> {
+    pub fn first_outdated(&self) -> Option<Timestamp> {
         self.first_outdated
     }
 
@@ -225,14 +225,14 @@ impl ImpactTracker {
 
     /// Whether a failing record has become so outdated that the user gets a further alarm, provided
     /// that the earlier ones have not said so.
-    pub fn is_alarm_due(&self, incident: Incident, now: u64) -> bool {
+    pub fn is_alarm_due(&self, incident: Incident, now: Timestamp) -> bool {
         let Some(since) = self.outdated_since() else { return false };
 
         if incident.needs_user {
             // Otherwise, the alarm would have the same text as the last one, as for a missing zone.
             self.impact().is_wrong_address()
         } else {
-            now.saturating_sub(since) >= ALARM_DELAY
+            now.since(since) >= ALARM_DELAY
         }
     }
 

@@ -1,19 +1,20 @@
 //! One problem: its times, its latest text, and whether the history will have it.
 
+use crate::Timestamp;
 use crate::failure::problem::{EARLIEST_TIME, GAP_TIME};
 #[cfg(feature = "serde")]
 use crate::serialization::is_default;
 use alloc::collections::BTreeSet;
 use alloc::string::String;
 
-/// A problem that has begun. Times are in seconds since 1970-01-01 UTC.
+/// A problem that has begun.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
 pub struct OpenProblem {
     /// When it began.
-    pub since: u64,
+    pub since: Timestamp,
     /// When a check has last seen it, or has seen a record leave it.
-    pub last_seen: u64,
+    pub last_seen: Timestamp,
     /// What that check has said about it.
     #[cfg_attr(feature = "serde", serde(flatten))]
     pub text: ProblemText,
@@ -98,7 +99,7 @@ pub enum ProblemEnd {
 pub struct OutdatedTime {
     /// The start of the current period.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
-    pub(super) since: Option<u64>,
+    pub(super) since: Option<Timestamp>,
     /// The length of the periods that are over.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub(super) earlier_seconds: u64,
@@ -110,12 +111,12 @@ pub struct OutdatedTime {
 
 impl OutdatedTime {
     /// The length of all periods until this time.
-    pub fn seconds(self, now: u64) -> u64 {
-        let current = self.since.map_or(0, |since| now.saturating_sub(since));
+    pub fn seconds(self, now: Timestamp) -> u64 {
+        let current = self.since.map_or(0, |since| now.since(since));
         self.earlier_seconds.saturating_add(current)
     }
 
-    pub(super) fn note(&mut self, is_outdated: bool, now: u64) {
+    pub(super) fn note(&mut self, is_outdated: bool, now: Timestamp) {
         if is_outdated {
             self.since.get_or_insert(now);
         } else {
@@ -127,7 +128,7 @@ impl OutdatedTime {
 
 impl OpenProblem {
     /// Notes that a check has seen it.
-    pub(super) fn note_seen(&mut self, text: ProblemText, now: u64) {
+    pub(super) fn note_seen(&mut self, text: ProblemText, now: Timestamp) {
         if is_before_clock_was_set(self.since, now) {
             self.restart(now);
         }
@@ -141,9 +142,9 @@ impl OpenProblem {
     }
 
     /// Returns its part before a gap, and lets the rest start at the end of the gap.
-    pub(super) fn split(&mut self, gap_start: u64, gap_end: u64) -> Self {
+    pub(super) fn split(&mut self, gap_start: Timestamp, gap_end: Timestamp) -> Self {
         // Dynflare may have run for long without checking it, if it belongs to another job.
-        let has_lasted = gap_start.saturating_sub(self.last_seen) <= GAP_TIME;
+        let has_lasted = gap_start.since(self.last_seen) <= GAP_TIME;
         let last_seen = if has_lasted { gap_start.max(self.last_seen) } else { self.last_seen };
         let earlier = Self { last_seen, end: Some(ProblemEnd::Stopped), ..self.clone() };
 
@@ -154,7 +155,7 @@ impl OpenProblem {
         earlier
     }
 
-    fn restart(&mut self, now: u64) {
+    fn restart(&mut self, now: Timestamp) {
         self.since = now;
         self.last_seen = now;
         self.outdated = OutdatedTime::default();
@@ -173,6 +174,6 @@ impl OpenProblem {
 
 /// A machine without a battery for its clock starts in 1970, and only learns the time once it is
 /// online. Its outage has not lasted for decades.
-pub(super) fn is_before_clock_was_set(time: u64, now: u64) -> bool {
+pub(super) fn is_before_clock_was_set(time: Timestamp, now: Timestamp) -> bool {
     time < EARLIEST_TIME && now >= EARLIEST_TIME
 }

@@ -1,13 +1,14 @@
 //! Which entries a series of checks leaves for the history.
 
 use super::*;
+use crate::Timestamp;
 use crate::fault::FaultClass;
 use crate::name::DomainName;
 use crate::record::{RecordType, RrSetKey};
 use alloc::format;
 use alloc::string::String;
 
-const START: u64 = 1_800_000_000;
+const START: Timestamp = Timestamp::from_secs(1_800_000_000);
 const LINE: ProblemKey = ProblemKey::Connection { uplink: None };
 
 fn token() -> ProblemKey {
@@ -20,13 +21,13 @@ fn record(label: &str) -> AccountRrSetKey {
 }
 
 /// Lets a record fail long enough for an entry.
-fn fail(problems: &mut OpenProblems, label: &str, key: &ProblemKey, now: u64) {
+fn fail(problems: &mut OpenProblems, label: &str, key: &ProblemKey, now: Timestamp) {
     problems.join(&record(label), key, ProblemText::default(), now);
     problems.note_reported(key);
     assert_eq!(problems.take_ended(now), []);
 }
 
-fn recover(problems: &mut OpenProblems, label: &str, now: u64) -> Vec<EndedProblem> {
+fn recover(problems: &mut OpenProblems, label: &str, now: Timestamp) -> Vec<EndedProblem> {
     problems.leave(&record(label), |_| true, ProblemEnd::Resolved, now);
     problems.take_ended(now)
 }
@@ -34,7 +35,7 @@ fn recover(problems: &mut OpenProblems, label: &str, now: u64) -> Vec<EndedProbl
 /// The times since [`START`], and the hostnames.
 fn describe(ended: &[EndedProblem]) -> Vec<String> {
     let describe = |(_, one): &EndedProblem| {
-        format!("{}..{} {:?}", one.since - START, one.last_seen - START, one.hostnames)
+        format!("{}..{} {:?}", one.since.since(START), one.last_seen.since(START), one.hostnames)
     };
     ended.iter().map(describe).collect()
 }
@@ -43,11 +44,11 @@ fn describe(ended: &[EndedProblem]) -> Vec<String> {
 fn the_last_record_to_leave_ends_the_problem_for_its_reason() {
     let mut problems = OpenProblems::default();
     fail(&mut problems, "a", &token(), START);
-    fail(&mut problems, "b", &token(), START + 100);
-    assert_eq!(recover(&mut problems, "a", START + 200), []);
+    fail(&mut problems, "b", &token(), START.plus(100));
+    assert_eq!(recover(&mut problems, "a", START.plus(200)), []);
 
-    problems.leave(&record("b"), |_| true, ProblemEnd::Paused, START + 300);
-    let ended = problems.take_ended(START + 300);
+    problems.leave(&record("b"), |_| true, ProblemEnd::Paused, START.plus(300));
+    let ended = problems.take_ended(START.plus(300));
     assert_eq!(describe(&ended), [r#"0..300 {"a.test", "b.test"}"#]);
     assert_eq!(ended[0].1.end, Some(ProblemEnd::Paused));
     assert_eq!(problems, OpenProblems::default());
@@ -57,10 +58,10 @@ fn the_last_record_to_leave_ends_the_problem_for_its_reason() {
 fn a_brief_problem_leaves_no_entry() {
     let mut problems = OpenProblems::default();
     problems.join(&record("a"), &LINE, ProblemText::default(), START);
-    let age = problems.join(&record("a"), &LINE, ProblemText::default(), START + 20);
+    let age = problems.join(&record("a"), &LINE, ProblemText::default(), START.plus(20));
     assert_eq!(age, ProblemAge { checks: 2, seconds: 20 });
 
-    assert_eq!(recover(&mut problems, "a", START + 30), []);
+    assert_eq!(recover(&mut problems, "a", START.plus(30)), []);
     assert_eq!(problems, OpenProblems::default());
 }
 
@@ -74,9 +75,9 @@ fn two_jobs_share_a_problem_until_both_have_recovered() {
         saved.merge(&before, &job);
     }
 
-    assert_eq!(recover(&mut saved, "a", START + 300), []);
+    assert_eq!(recover(&mut saved, "a", START.plus(300)), []);
     assert_eq!(
-        describe(&recover(&mut saved, "b", START + 600)),
+        describe(&recover(&mut saved, "b", START.plus(600))),
         [r#"0..600 {"a.test", "b.test"}"#]
     );
 }
@@ -85,11 +86,11 @@ fn two_jobs_share_a_problem_until_both_have_recovered() {
 fn a_record_that_no_job_checks_does_not_date_the_next_outage() {
     let mut problems = OpenProblems::default();
     fail(&mut problems, "old", &LINE, START);
-    let next_day = START + 24 * HOUR;
+    let next_day = START.plus(24 * HOUR);
 
     // A daily job has the same problem as at its last run.
     assert_eq!(problems.take_abandoned(&LINE, |_| true, next_day), None);
-    assert_eq!(problems.take_abandoned(&LINE, |_| false, START + HOUR), None);
+    assert_eq!(problems.take_abandoned(&LINE, |_| false, START.plus(HOUR)), None);
 
     let abandoned = problems.take_abandoned(&LINE, |_| false, next_day);
     assert_eq!(describe(abandoned.as_slice()), [r#"0..0 {"old.test"}"#]);
@@ -102,26 +103,26 @@ fn the_part_after_a_gap_only_has_an_entry_if_a_check_sees_the_problem_again() {
         let mut problems = OpenProblems::default();
         fail(&mut problems, "a", &token(), START);
 
-        let before = problems.split_at_gap(START + 500, START + 20_000);
+        let before = problems.split_at_gap(START.plus(500), START.plus(20_000));
         assert_eq!(describe(&before), [r#"0..500 {"a.test"}"#]);
         assert_eq!(before[0].1.end, Some(ProblemEnd::Stopped));
 
         if is_seen_again {
-            problems.join(&record("a"), &token(), ProblemText::default(), START + 20_010);
+            problems.join(&record("a"), &token(), ProblemText::default(), START.plus(20_010));
         }
-        assert_eq!(describe(&recover(&mut problems, "a", START + 20_300)), expected);
+        assert_eq!(describe(&recover(&mut problems, "a", START.plus(20_300))), expected);
     }
 }
 
 #[test]
 fn a_problem_of_a_boot_in_1970_starts_when_the_clock_is_set() {
     let mut problems = OpenProblems::default();
-    fail(&mut problems, "a", &LINE, 60);
+    fail(&mut problems, "a", &LINE, Timestamp::from_secs(60));
     assert_eq!(recover(&mut problems.clone(), "a", START), []);
 
     fail(&mut problems, "a", &LINE, START);
-    problems.note_earlier_start(&LINE, 30, 0);
-    assert_eq!(describe(&recover(&mut problems, "a", START + 90)), [r#"0..90 {"a.test"}"#]);
+    problems.note_earlier_start(&LINE, Timestamp::from_secs(30), 0);
+    assert_eq!(describe(&recover(&mut problems, "a", START.plus(90))), [r#"0..90 {"a.test"}"#]);
 }
 
 #[test]
@@ -132,10 +133,10 @@ fn the_outdated_time_counts_each_second_once_and_ends_with_a_correction() {
     {
         for (label, is_outdated) in ["a", "b"].into_iter().zip(are_outdated) {
             problems.note_outdated(&record(label), is_outdated, false);
-            fail(&mut problems, label, &token(), START + seconds);
+            fail(&mut problems, label, &token(), START.plus(seconds));
         }
     }
 
     let outdated = problems.get(&token()).expect("it is open").outdated;
-    assert_eq!((outdated.seconds(START + 900), outdated.may_be_shorter), (200, true));
+    assert_eq!((outdated.seconds(START.plus(900)), outdated.may_be_shorter), (200, true));
 }

@@ -12,6 +12,7 @@
 //! None of them shortens a wait that the provider demands, or that between repeats of an accepted
 //! update.
 
+use crate::Timestamp;
 use crate::fault::FaultClass;
 use crate::pacing::Backoff;
 #[cfg(feature = "serde")]
@@ -126,15 +127,15 @@ pub struct FailedAttempt {
     pub kind: FailureKind,
     /// The values that it was to publish.
     pub values: Vec<String>,
-    /// When it was sent, in seconds since 1970-01-01 UTC.
-    pub at: u64,
+    /// When it was sent.
+    pub at: Timestamp,
     /// For how many seconds the provider had refused these values by then, without outages.
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
     pub refused_for: u64,
     /// When a request with other values has last failed, since the last success. It changes no
     /// wait, but shows that the provider may have got those values in between.
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
-    pub other_values_at: Option<u64>,
+    pub other_values_at: Option<Timestamp>,
     /// The values of such requests, newest first.
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
     pub other_values: Vec<String>,
@@ -145,7 +146,12 @@ pub struct FailedAttempt {
 
 impl FailedAttempt {
     /// A request that has failed now. `earlier` is the one before it, if that has failed, too.
-    pub fn new(kind: FailureKind, values: &[String], earlier: Option<&Self>, now: u64) -> Self {
+    pub fn new(
+        kind: FailureKind,
+        values: &[String],
+        earlier: Option<&Self>,
+        now: Timestamp,
+    ) -> Self {
         let (refused_for, other_values_at, mut other_values) = match earlier {
             None => (0, None, Vec::new()),
             // New values start with the shortest wait.
@@ -173,11 +179,11 @@ impl FailedAttempt {
     }
 
     /// For how many seconds the provider has refused the values, if the next request fails `now`.
-    fn total_refusal_time(&self, now: u64) -> u64 {
+    fn total_refusal_time(&self, now: Timestamp) -> u64 {
         if self.kind == FailureKind::Outage {
             return self.refused_for;
         }
-        self.refused_for.saturating_add(now.saturating_sub(self.at))
+        self.refused_for.saturating_add(now.since(self.at))
     }
 
     /// The wait after it. `None` if it has no end.
@@ -194,21 +200,21 @@ impl FailedAttempt {
 /// A wait with an end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct WaitPeriod {
-    /// In seconds since 1970-01-01 UTC.
-    pub start: u64,
+    /// When it began.
+    pub start: Timestamp,
     /// Its length.
     pub seconds: u64,
 }
 
 impl WaitPeriod {
-    /// In seconds since 1970-01-01 UTC.
-    pub fn end(self) -> u64 {
-        self.start.saturating_add(self.seconds)
+    /// When it is over.
+    pub fn end(self) -> Timestamp {
+        self.start.plus(self.seconds)
     }
 
     /// Whether it applies now. If the clock was set back by more than its length, it has ended.
-    pub fn is_running(self, now: u64) -> bool {
-        now.abs_diff(self.start) < self.seconds
+    pub fn is_running(self, now: Timestamp) -> bool {
+        now.distance(self.start) < self.seconds
     }
 }
 
@@ -223,8 +229,8 @@ pub struct WaitFacts<'a> {
     pub minimum_interval: Option<WaitPeriod>,
     /// The last failure that applies to the record.
     pub failure: Option<&'a FailedAttempt>,
-    /// The current time, in seconds since 1970-01-01 UTC.
-    pub now: u64,
+    /// The current time.
+    pub now: Timestamp,
 }
 
 /// Why and until when nothing is sent for a record.
@@ -232,8 +238,8 @@ pub struct WaitFacts<'a> {
 pub enum Wait {
     /// Until a time.
     Timed {
-        /// In seconds since 1970-01-01 UTC.
-        until: u64,
+        /// When the wait is over.
+        until: Timestamp,
         /// How many seconds were left when this was decided.
         seconds: u64,
         /// The most important of the reasons that apply.
@@ -255,8 +261,8 @@ pub enum WaitReason {
 }
 
 impl Wait {
-    /// Its end, in seconds since 1970-01-01 UTC. `None` if it waits for the user.
-    pub fn until(self) -> Option<u64> {
+    /// Its end. `None` if it waits for the user.
+    pub fn until(self) -> Option<Timestamp> {
         if let Self::Timed { until, .. } = self { Some(until) } else { None }
     }
 
@@ -302,5 +308,5 @@ pub fn decide_wait(facts: &WaitFacts) -> Option<Wait> {
 
     let (reason, _) = *running.first()?;
     let until = running.iter().map(|(_, end)| *end).max()?;
-    Some(Wait::Timed { until, seconds: until - facts.now, reason })
+    Some(Wait::Timed { until, seconds: until.since(facts.now), reason })
 }

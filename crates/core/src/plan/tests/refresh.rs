@@ -3,6 +3,7 @@
 use super::super::{ObservedValue, PlanNote, RefreshState, RrSetPlan, RrSetReplacement};
 use super::properties::{subsets, texts};
 use super::{desired, plan_rrset, rrset};
+use crate::Timestamp;
 use alloc::borrow::ToOwned;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -15,11 +16,24 @@ fn refreshed(current: &[&str], expected: &[&str], published: &[String]) -> Optio
 #[test]
 fn a_refresh_is_due_if_the_last_write_is_old_or_unknown() {
     let due = |written, now| RefreshState::of(Some(3_600), written, now);
-    assert_eq!(due(Some(1_000), 4_599), RefreshState::NotDue);
-    assert_eq!(due(Some(1_000), 4_600), RefreshState::Due);
-    assert_eq!(due(None, 4_600), RefreshState::Due);
-    assert_eq!(due(Some(9_000), 4_600), RefreshState::Due, "the clock was set back");
-    assert_eq!(RefreshState::of(None, Some(0), u64::MAX), RefreshState::NotDue);
+    assert_eq!(
+        due(Some(Timestamp::from_secs(1_000)), Timestamp::from_secs(4_599)),
+        RefreshState::NotDue
+    );
+    assert_eq!(
+        due(Some(Timestamp::from_secs(1_000)), Timestamp::from_secs(4_600)),
+        RefreshState::Due
+    );
+    assert_eq!(due(None, Timestamp::from_secs(4_600)), RefreshState::Due);
+    assert_eq!(
+        due(Some(Timestamp::from_secs(9_000)), Timestamp::from_secs(4_600)),
+        RefreshState::Due,
+        "the clock was set back"
+    );
+    assert_eq!(
+        RefreshState::of(None, Some(Timestamp::EPOCH), Timestamp::MAX),
+        RefreshState::NotDue
+    );
 }
 
 #[test]

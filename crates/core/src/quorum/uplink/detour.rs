@@ -5,6 +5,7 @@
 //! which their earlier addresses were detected. The caller observes the interfaces and the
 //! connections.
 
+use crate::Timestamp;
 use crate::address::{Family, Prefix};
 use crate::quorum::uplink::DetectionPath;
 #[cfg(feature = "serde")]
@@ -106,7 +107,7 @@ impl PathKey {
     }
 }
 
-/// The default is the direct way. Times are in seconds since 1970-01-01 UTC.
+/// The default is the direct way.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
 struct UsualRoute {
@@ -116,10 +117,10 @@ struct UsualRoute {
     /// When the detour was first used, if that was less than a day ago. It may have been on by
     /// accident.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
-    new_since: Option<u64>,
+    new_since: Option<Timestamp>,
     /// Since when the direct way has been used instead.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
-    interrupted_since: Option<u64>,
+    interrupted_since: Option<Timestamp>,
     /// In which hour since 1970 services last saw a second address next to the published one.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     second_address_hour: Option<u64>,
@@ -183,10 +184,10 @@ impl RouteHistory {
 
     /// Notes that an address was detected without a detour. A tunnel that has been in use for a day
     /// stays the usual way for another day, because it also ends briefly at each restart.
-    pub fn note_direct(&mut self, path: &DetectionPath, now: u64) {
+    pub fn note_direct(&mut self, path: &DetectionPath, now: Timestamp) {
         let usual = self.0.entry(PathKey::of(path)).or_default();
         let is_established = usual.detour.is_some() && usual.new_since.is_none();
-        if !is_established || usual.interrupted_since.get_or_insert(now).abs_diff(now) >= DAY {
+        if !is_established || usual.interrupted_since.get_or_insert(now).distance(now) >= DAY {
             *usual = UsualRoute {
                 second_address_hour: usual.second_address_hour,
                 ..UsualRoute::default()
@@ -205,10 +206,10 @@ impl RouteHistory {
         &mut self,
         path: &DetectionPath,
         (is_assumed, was_seen): (bool, bool),
-        now: u64,
+        now: Timestamp,
     ) {
         let Some(usual) = self.0.get_mut(&PathKey::of(path)) else { return };
-        let hour = now / HOUR;
+        let hour = now.as_secs() / HOUR;
 
         let last = if was_seen { Some(hour) } else { usual.second_address_hour };
         usual.second_address_hour =
@@ -221,7 +222,7 @@ impl RouteHistory {
         path: &DetectionPath,
         (detour, published): (&Detour, PublishedMatch),
         decision: DetourDecision,
-        now: u64,
+        now: Timestamp,
     ) {
         let key = PathKey::of(path);
         let name = Some(detour.name().to_owned());
@@ -233,7 +234,7 @@ impl RouteHistory {
             // intention.
             (DetourDecision::Warn, Some(usual)) if usual.detour.is_none() => return,
             (DetourDecision::Warn, Some(usual)) => {
-                let new_since = usual.new_since.filter(|since| since.abs_diff(now) < DAY);
+                let new_since = usual.new_since.filter(|since| since.distance(now) < DAY);
                 UsualRoute { detour: name, new_since, ..UsualRoute::default() }
             }
             // If the address is published already, a version without this history has used the

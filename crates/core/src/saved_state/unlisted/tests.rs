@@ -4,6 +4,7 @@ use super::{
     DAY, HOUR, LeftBehindName, MAX_AGE, MAX_WAITING, QUIET_TIME, RecordListKind, UnlistedState,
     WAIT, ZoneFindings,
 };
+use crate::Timestamp;
 use crate::address::Family;
 use crate::name::DomainName;
 use crate::record::RecordType;
@@ -14,7 +15,7 @@ use alloc::{format, vec};
 use core::net::{IpAddr, Ipv4Addr};
 use core::ops::Range;
 
-const NOW: u64 = 1_800_000_000;
+const NOW: Timestamp = Timestamp::from_secs(1_800_000_000);
 const OLD: IpAddr = IpAddr::V4(Ipv4Addr::new(203, 0, 113, 5));
 const NEWER: IpAddr = IpAddr::V4(Ipv4Addr::new(203, 0, 113, 6));
 
@@ -22,7 +23,7 @@ fn zone(name: &str) -> ZoneQuery {
     ZoneQuery::new("cloudflare", &DomainName::parse(name).expect("a name"))
 }
 
-fn replace(unlisted: &mut UnlistedState, address: IpAddr, at: u64) {
+fn replace(unlisted: &mut UnlistedState, address: IpAddr, at: Timestamp) {
     unlisted.note_published(address);
     unlisted.note_replaced(address, at);
 }
@@ -35,7 +36,12 @@ fn after_change() -> UnlistedState {
 
 /// Lists a zone whose hostnames with these numbers have the old address. Returns how many are named
 /// in the announcement, and how many more it counts.
-fn list(unlisted: &mut UnlistedState, name: &str, numbers: Range<u32>, at: u64) -> (usize, usize) {
+fn list(
+    unlisted: &mut UnlistedState,
+    name: &str,
+    numbers: Range<u32>,
+    at: Timestamp,
+) -> (usize, usize) {
     let hostnames = numbers.map(|number| LeftBehindName {
         name: DomainName::parse(&format!("host{number}.{name}")).expect("a name"),
         types: vec![RecordType::A],
@@ -54,34 +60,34 @@ fn list(unlisted: &mut UnlistedState, name: &str, numbers: Range<u32>, at: u64) 
 fn each_address_waits_separately_and_a_zone_is_listed_at_most_hourly() {
     let org = zone("example.org");
     let mut unlisted = after_change();
-    replace(&mut unlisted, NEWER, NOW + 360);
+    replace(&mut unlisted, NEWER, NOW.plus(360));
 
-    assert!(!unlisted.is_due(&org, NOW + WAIT - 1));
-    assert!(unlisted.is_due(&org, NOW + WAIT));
-    assert_eq!(unlisted.sought_addresses(&org, NOW + WAIT), BTreeSet::from([OLD]));
+    assert!(!unlisted.is_due(&org, NOW.plus(WAIT - 1)));
+    assert!(unlisted.is_due(&org, NOW.plus(WAIT)));
+    assert_eq!(unlisted.sought_addresses(&org, NOW.plus(WAIT)), BTreeSet::from([OLD]));
 
-    list(&mut unlisted, "example.org", 0..0, NOW + WAIT);
-    assert!(!unlisted.is_due(&org, NOW + WAIT + HOUR - 1));
-    assert_eq!(unlisted.sought_addresses(&org, NOW + WAIT + HOUR), BTreeSet::from([NEWER]));
+    list(&mut unlisted, "example.org", 0..0, NOW.plus(WAIT));
+    assert!(!unlisted.is_due(&org, NOW.plus(WAIT + HOUR - 1)));
+    assert_eq!(unlisted.sought_addresses(&org, NOW.plus(WAIT + HOUR)), BTreeSet::from([NEWER]));
 
-    list(&mut unlisted, "example.org", 0..0, NOW + WAIT + HOUR);
-    assert!(!unlisted.is_due(&org, NOW + DAY));
-    assert!(unlisted.is_due(&zone("example.net"), NOW + DAY), "another job has not looked yet");
+    list(&mut unlisted, "example.org", 0..0, NOW.plus(WAIT + HOUR));
+    assert!(!unlisted.is_due(&org, NOW.plus(DAY)));
+    assert!(unlisted.is_due(&zone("example.net"), NOW.plus(DAY)), "another job has not looked yet");
 }
 
 #[test]
 fn an_address_waits_a_week_for_a_listing_and_stays_while_a_hostname_has_it() {
     let org = zone("example.org");
     let mut failing = after_change();
-    failing.note_attempt(&org, NOW + WAIT);
-    assert!(failing.is_due(&org, NOW + MAX_AGE - 1));
-    failing.prune(NOW + MAX_AGE + WAIT);
+    failing.note_attempt(&org, NOW.plus(WAIT));
+    assert!(failing.is_due(&org, NOW.plus(MAX_AGE - 1)));
+    failing.prune(NOW.plus(MAX_AGE + WAIT));
     assert_eq!(failing, UnlistedState::default());
 
     let mut unlisted = after_change();
     for day in 1..40 {
-        assert!(unlisted.is_due(&org, NOW + day * DAY), "day {day}");
-        let (announced, _) = list(&mut unlisted, "example.org", 0..1, NOW + day * DAY);
+        assert!(unlisted.is_due(&org, NOW.plus(day * DAY)), "day {day}");
+        let (announced, _) = list(&mut unlisted, "example.org", 0..1, NOW.plus(day * DAY));
         assert_eq!(announced, usize::from(day == 1), "day {day}");
     }
 }
@@ -90,11 +96,11 @@ fn an_address_waits_a_week_for_a_listing_and_stays_while_a_hostname_has_it() {
 fn a_hostname_is_announced_again_after_30_days_without_being_found() {
     for (pause, expected) in [(QUIET_TIME - 1, 0), (QUIET_TIME, 1)] {
         let mut unlisted = after_change();
-        list(&mut unlisted, "example.org", 0..1, NOW + WAIT);
+        list(&mut unlisted, "example.org", 0..1, NOW.plus(WAIT));
         unlisted.note_detected(OLD);
         assert_eq!(unlisted.findings().count(), 0, "the address is ours again");
 
-        assert_eq!(list(&mut unlisted, "example.org", 0..1, NOW + WAIT + pause), (expected, 0));
+        assert_eq!(list(&mut unlisted, "example.org", 0..1, NOW.plus(WAIT + pause)), (expected, 0));
     }
 }
 
@@ -117,10 +123,10 @@ fn with_the_setting_a_hostname_is_announced_again_if_its_record_has_changed() {
                 neighbour_of: None,
             };
             let found = ZoneFindings::new(vec![hostname], None, RecordListKind::File);
-            let count = unlisted.note_listing(&org, found, NOW + WAIT).count();
+            let count = unlisted.note_listing(&org, found, NOW.plus(WAIT)).count();
 
             // The machine has the address again, as in each detour through a VPS.
-            unlisted.note_listing(&org, ZoneFindings::default(), NOW + WAIT);
+            unlisted.note_listing(&org, ZoneFindings::default(), NOW.plus(WAIT));
             count == 1
         };
 
@@ -135,19 +141,19 @@ fn with_the_setting_a_hostname_is_announced_again_if_its_record_has_changed() {
 #[test]
 fn fifty_hostnames_are_saved_for_all_zones_and_the_others_follow_later() {
     let mut unlisted = after_change();
-    assert_eq!(list(&mut unlisted, "example.org", 0..30, NOW + WAIT), (30, 0));
-    assert_eq!(list(&mut unlisted, "example.net", 0..30, NOW + WAIT), (20, 10));
+    assert_eq!(list(&mut unlisted, "example.org", 0..30, NOW.plus(WAIT)), (30, 0));
+    assert_eq!(list(&mut unlisted, "example.net", 0..30, NOW.plus(WAIT)), (20, 10));
     assert_eq!(unlisted.findings().map(|(_, found)| found.count()).sum::<usize>(), 60);
 
-    assert_eq!(list(&mut unlisted, "example.org", 0..0, NOW + DAY), (0, 0));
-    assert_eq!(list(&mut unlisted, "example.net", 0..30, NOW + DAY), (10, 0));
+    assert_eq!(list(&mut unlisted, "example.org", 0..0, NOW.plus(DAY)), (0, 0));
+    assert_eq!(list(&mut unlisted, "example.net", 0..30, NOW.plus(DAY)), (10, 0));
 }
 
 #[test]
 fn two_lines_only_drop_the_addresses_that_no_hostname_has() {
     let mut unlisted = after_change();
-    list(&mut unlisted, "example.org", 0..1, NOW + WAIT);
-    replace(&mut unlisted, NEWER, NOW + WAIT);
+    list(&mut unlisted, "example.org", 0..1, NOW.plus(WAIT));
+    replace(&mut unlisted, NEWER, NOW.plus(WAIT));
 
     unlisted.forget_waiting_addresses(Family::V6);
     assert_eq!(unlisted.previous_addresses(), BTreeSet::from([OLD, NEWER]));
@@ -159,10 +165,10 @@ fn two_lines_only_drop_the_addresses_that_no_hostname_has() {
 fn only_the_latest_addresses_are_kept() {
     let mut unlisted = UnlistedState::default();
     for number in 0..=u8::MAX {
-        replace(&mut unlisted, [198, 51, 100, number].into(), NOW + u64::from(number));
+        replace(&mut unlisted, [198, 51, 100, number].into(), NOW.plus(u64::from(number)));
     }
 
-    unlisted.prune(NOW + HOUR);
+    unlisted.prune(NOW.plus(HOUR));
     assert_eq!(unlisted.previous_addresses().len(), MAX_WAITING);
     assert!(unlisted.previous_addresses().contains(&[198, 51, 100, u8::MAX].into()));
 }
@@ -172,13 +178,13 @@ fn the_unlisted_state_is_compared_shared_and_merged() {
     let mut before = SavedState::default();
     *before.unlisted_mut() = after_change();
     let [mut first, mut second] = [before.clone(), before.clone()];
-    list(first.unlisted_mut(), "example.org", 0..1, NOW + WAIT);
-    list(second.unlisted_mut(), "example.net", 0..1, NOW + WAIT);
+    list(first.unlisted_mut(), "example.org", 0..1, NOW.plus(WAIT));
+    list(second.unlisted_mut(), "example.net", 0..1, NOW.plus(WAIT));
 
     assert!(!first.is_equivalent_to(&before));
     assert_eq!(first.shared_part().unlisted(), first.unlisted());
 
     first.merge(&before, &second);
     assert_eq!(first.unlisted().findings().count(), 2);
-    assert_eq!(list(first.unlisted_mut(), "example.net", 0..1, NOW + DAY), (0, 0));
+    assert_eq!(list(first.unlisted_mut(), "example.net", 0..1, NOW.plus(DAY)), (0, 0));
 }

@@ -5,6 +5,7 @@ use super::super::{
     RoundReport, RoundTrigger, Scheduler, SchedulerAction, SchedulerTiming, WaitOutcome,
 };
 use super::{FOR_USER, new_scheduler, now, report, settled, timing, wants};
+use crate::Timestamp;
 use crate::failure::incident::Incidents;
 use crate::failure::suspension::waits::{Wait, WaitReason};
 use crate::fault::FaultClass;
@@ -39,7 +40,12 @@ fn a_record_updated_by_another_process_is_checked_at_once() {
 
         let mut incidents = Incidents::default();
         let incident = scheduler.incident(0).expect("the record fails");
-        incidents.note(&scheduler.settings().records[0].place, incident, "refused", 1_000_011);
+        incidents.note(
+            &scheduler.settings().records[0].place,
+            incident,
+            "refused",
+            Timestamp::from_secs(1_000_011),
+        );
         scheduler.sync_incidents(&incidents, now(20));
         assert_eq!(scheduler.next_try(0), before, "no other process has found it up to date");
 
@@ -84,7 +90,10 @@ fn a_record_without_an_address_recovers_when_there_is_one_again() {
     let denied = AttemptOutcome::Failed(FaultClass::Denied, FOR_USER);
     assert_eq!(kicked(&mut scheduler, 10, &[denied, denied]).len(), 2);
     let recovered = |record| {
-        SchedulerAction::Tell(IncidentNotification::Recovered { record, since: 1_000_011 })
+        SchedulerAction::Tell(IncidentNotification::Recovered {
+            record,
+            since: Timestamp::from_secs(1_000_011),
+        })
     };
     assert_eq!(
         kicked(&mut scheduler, 12, &[AttemptOutcome::LeftOver, AttemptOutcome::Absent]),
@@ -93,7 +102,7 @@ fn a_record_without_an_address_recovers_when_there_is_one_again() {
     assert_eq!((scheduler.is_up_to_date(0), scheduler.failures(0)), (Some(true), 0));
     assert_eq!(
         scheduler.last_healthy(),
-        Some(1_000_013),
+        Some(Timestamp::from_secs(1_000_013)),
         "the user has configured that it is kept"
     );
     assert_eq!(
@@ -111,7 +120,11 @@ fn a_temporary_safety_refusal_is_reported_after_an_hour() {
         let actions = kicked(&mut scheduler, minute * 60, &[held, AttemptOutcome::Right]);
         notifications.extend(actions.into_iter().map(|action| (minute, action)));
     }
-    let failing = IncidentNotification::Failing { record: 0, times: 7, since: 1_000_601 };
+    let failing = IncidentNotification::Failing {
+        record: 0,
+        times: 7,
+        since: Timestamp::from_secs(1_000_601),
+    };
     assert_eq!(notifications, [(70, SchedulerAction::Tell(failing))]);
     let for_ever =
         kicked(&mut scheduler, 6_000, &[AttemptOutcome::Guarded(None), AttemptOutcome::Right]);
@@ -120,7 +133,11 @@ fn a_temporary_safety_refusal_is_reported_after_an_hour() {
 
 #[test]
 fn single_runs_that_only_wait_cause_an_alarm_after_five_minutes() {
-    let wait = Wait::Timed { until: 1_001_800, seconds: 1_800, reason: WaitReason::Requested };
+    let wait = Wait::Timed {
+        until: Timestamp::from_secs(1_001_800),
+        seconds: 1_800,
+        reason: WaitReason::Requested,
+    };
     let mut incidents = Incidents::default();
 
     let has_alarm = [0, 60, 120, 299, 300].map(|seconds| {

@@ -1,6 +1,7 @@
 //! Tests of the attempts during an outage and after its end.
 
 use super::*;
+use crate::Timestamp;
 
 const DOWN: AttemptOutcome = AttemptOutcome::Failed(FaultClass::Unavailable, WaitOutcome::OUTAGE);
 
@@ -27,7 +28,7 @@ fn records_that_fail_together_are_retried_together() {
             for _ in 0..5 {
                 let due = scheduler.next_try(0).expect("a retry is planned");
                 assert_eq!(scheduler.next_try(1), Some(due), "{outcome:?} with seed {seed}");
-                let at = CurrentTime { at: due, wall: 1_000_000 };
+                let at = CurrentTime { at: due, wall: Timestamp::from_secs(1_000_000) };
                 assert_eq!(
                     scheduler.handle_event(at, DaemonEvent::Tick),
                     [round(ReadPolicy::Always, RoundCause::Retry)]
@@ -70,7 +71,11 @@ fn a_permanent_problem_after_a_reported_outage_is_reported_once() {
         notifications.push(actions);
         scheduler.handle_event(at, DaemonEvent::Noticed(RoundTrigger::Kick));
     }
-    let failing = IncidentNotification::Failing { record: 0, times: 3, since: 1_000_001 };
+    let failing = IncidentNotification::Failing {
+        record: 0,
+        times: 3,
+        since: Timestamp::from_secs(1_000_001),
+    };
     let mut expected = vec![Vec::new(); 8];
     expected[2].push(SchedulerAction::Tell(failing));
     expected[4].push(SchedulerAction::Tell(IncidentNotification::Refused { record: 0 }));

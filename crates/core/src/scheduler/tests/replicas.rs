@@ -5,6 +5,7 @@ use super::super::{
     SchedulerAction,
 };
 use super::{FOR_USER, now, report, settled};
+use crate::Timestamp;
 use crate::failure::incident::{Incident, Incidents, SentNotification};
 use crate::fault::FaultClass;
 use alloc::vec;
@@ -32,9 +33,17 @@ fn a_new_writer_continues_the_incidents_of_the_previous_one() {
 
     // The previous writer has only notified the user of the second record.
     let mut incidents = Incidents::default();
-    let incident =
-        Incident { times: 3, known: SentNotification::Failing, ..Incident::begin(1_000_000) };
-    incidents.note(&scheduler.settings().records[1].place.clone(), incident, "refused", 1_000_012);
+    let incident = Incident {
+        times: 3,
+        known: SentNotification::Failing,
+        ..Incident::begin(Timestamp::from_secs(1_000_000))
+    };
+    incidents.note(
+        &scheduler.settings().records[1].place.clone(),
+        incident,
+        "refused",
+        Timestamp::from_secs(1_000_012),
+    );
     scheduler.take_over(&incidents, now(20));
     assert_eq!((scheduler.incident(0), scheduler.incident(1)), (None, Some(incident)));
 
@@ -45,7 +54,8 @@ fn a_new_writer_continues_the_incidents_of_the_previous_one() {
         [round],
         "suspended records are included"
     );
-    let recovered = IncidentNotification::Recovered { record: 1, since: 1_000_000 };
+    let recovered =
+        IncidentNotification::Recovered { record: 1, since: Timestamp::from_secs(1_000_000) };
     let outcomes = [AttemptOutcome::Changed, AttemptOutcome::Changed];
     assert_eq!(
         scheduler.handle_event(now(21), report(&outcomes, "203.0.113.7")),

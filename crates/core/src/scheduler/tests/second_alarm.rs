@@ -5,6 +5,7 @@ use super::super::{
     WaitOutcome,
 };
 use super::{FOR_USER, new_scheduler, now, report};
+use crate::Timestamp;
 use crate::failure::incident::{Incident, Incidents, SentNotification};
 use crate::fault::FaultClass;
 use alloc::vec::Vec;
@@ -49,7 +50,7 @@ fn notifications(
     actions.iter().filter_map(name).collect()
 }
 
-fn save(scheduler: &Scheduler, saved: &mut Incidents, now: u64) {
+fn save(scheduler: &Scheduler, saved: &mut Incidents, now: Timestamp) {
     let key = &scheduler.settings().records[0].place;
     match scheduler.incident(0) {
         Some(incident) => saved.note(key, incident, "", now),
@@ -93,10 +94,13 @@ fn an_outage_does_not_repeat_the_alarm_about_a_permanent_fault() {
 #[test]
 fn an_alarm_of_an_earlier_version_is_not_repeated() {
     let key = new_scheduler().settings().records[0].place.clone();
-    let incident =
-        Incident { times: 9, known: SentNotification::Failing, ..Incident::begin(900_000) };
+    let incident = Incident {
+        times: 9,
+        known: SentNotification::Failing,
+        ..Incident::begin(Timestamp::from_secs(900_000))
+    };
     let mut saved = Incidents::default();
-    saved.note(&key, incident, "the token was rejected", 900_000);
+    saved.note(&key, incident, "the token was rejected", Timestamp::from_secs(900_000));
 
     for processes in ALL {
         let sent = notifications(processes, saved.clone(), &[DENIED, OUTAGE, DENIED]);

@@ -3,10 +3,11 @@
 use crate::message::ParsedDnsRequest;
 use crate::name::WireName;
 use crate::tsig::{TsigHmacKey, TsigRdata, TsigSigner};
+use dynflare_core::Timestamp;
 
-/// Signs a request by adding its TSIG record. `now` is in seconds since 1970. Returns the
-/// signature, which is needed to verify the answer.
-pub(crate) fn sign_request(key: &TsigHmacKey, octets: &mut Vec<u8>, now: u64) -> Vec<u8> {
+/// Signs a request by adding its TSIG record. Returns the signature, which is needed to verify the
+/// answer.
+pub(crate) fn sign_request(key: &TsigHmacKey, octets: &mut Vec<u8>, now: Timestamp) -> Vec<u8> {
     let algorithm = WireName::read(key.algorithm.wire(), 0).expect("invariant: a constant name").0;
     let fields = TsigRdata::unsigned(algorithm, u16::from_be_bytes([octets[0], octets[1]]), now);
     let mut signer = TsigSigner { owner: key.wire, key: Some(key.clone()), fields, first: true };
@@ -16,7 +17,12 @@ pub(crate) fn sign_request(key: &TsigHmacKey, octets: &mut Vec<u8>, now: u64) ->
 
 /// Whether an answer has a valid signature for the request with the signature `mac` (RFC 8945
 /// §5.3).
-pub(crate) fn has_valid_signature(key: &TsigHmacKey, mac: &[u8], octets: &[u8], now: u64) -> bool {
+pub(crate) fn has_valid_signature(
+    key: &TsigHmacKey,
+    mac: &[u8],
+    octets: &[u8],
+    now: Timestamp,
+) -> bool {
     let Some(answer) = ParsedDnsRequest::read(octets) else { return false };
     let Some(record) = &answer.tsig else { return false };
     let Some(fields) = TsigRdata::read(octets, record) else { return false };
@@ -27,7 +33,7 @@ pub(crate) fn has_valid_signature(key: &TsigHmacKey, mac: &[u8], octets: &[u8], 
         return false;
     }
     fields.is_signed(key, mac, &answer, record)
-        && now.abs_diff(fields.time) <= u64::from(fields.fudge)
+        && now.distance(fields.time) <= u64::from(fields.fudge)
 }
 
 #[cfg(test)]
@@ -37,7 +43,7 @@ mod tests {
     use dynflare_core::name::DomainName;
     use dynflare_record_data::TsigAlgorithm;
 
-    const NOW: u64 = 1_700_000_000;
+    const NOW: Timestamp = Timestamp::from_secs(1_700_000_000);
 
     fn key(secret: &[u8]) -> TsigHmacKey {
         TsigHmacKey::new(
@@ -107,7 +113,7 @@ mod tests {
         assert!(!has_valid_signature(&key, &mac, &answer, NOW), "not signed");
         signing.sign(&mut answer, 0);
         assert!(has_valid_signature(&key, &mac, &answer, NOW));
-        assert!(!has_valid_signature(&key, &mac, &answer, NOW + 301), "too late");
+        assert!(!has_valid_signature(&key, &mac, &answer, NOW.plus(301)), "too late");
         assert!(!has_valid_signature(&self::key(b"other"), &mac, &answer, NOW), "another secret");
         assert!(
             !has_valid_signature(&key, &mac[1..], &answer, NOW),

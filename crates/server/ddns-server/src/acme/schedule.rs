@@ -6,6 +6,7 @@
 //! after a restart and differs between servers.
 
 use crate::acme::error::AcmeErrorKind;
+use dynflare_core::Timestamp;
 use dynflare_net::time::clock::unix_time;
 use serde::{Deserialize, Serialize};
 use std::time::{Duration, SystemTime};
@@ -72,16 +73,15 @@ pub(super) fn earliest_allowed_renewal(validity: TimeRange, now: SystemTime) -> 
     now + (validity.length() / 3).min(MAX_RENEWAL_DELAY)
 }
 
-/// The failed attempts since the last success, with times in seconds since 1970. This is also their
-/// saved form.
+/// The failed attempts since the last success, with times. This is also their saved form.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct AcmeFailures {
     /// The times of the last failures, at most [`MAX_FAILURES`], the oldest first.
-    pub(super) recent: Vec<u64>,
+    pub(super) recent: Vec<Timestamp>,
     /// The number of failures.
     pub(super) count: u32,
     /// The earliest time for another attempt, if the authority requested one.
-    pub(super) not_before: Option<u64>,
+    pub(super) not_before: Option<Timestamp>,
 }
 
 impl AcmeFailures {
@@ -112,7 +112,8 @@ impl AcmeFailures {
 
     /// The earliest time for an attempt after a restart or at the user's request.
     pub(super) fn earliest_attempt(&self, now: SystemTime) -> SystemTime {
-        let time = |seconds: u64| SystemTime::UNIX_EPOCH.checked_add(Duration::from_secs(seconds));
+        let time =
+            |at: Timestamp| SystemTime::UNIX_EPOCH.checked_add(Duration::from_secs(at.as_secs()));
         let oldest = self
             .recent
             .first()
@@ -233,7 +234,7 @@ mod tests {
 
     #[test]
     fn times_in_the_future_do_not_delay_attempts() {
-        let future = 9_000_000_000;
+        let future = Timestamp::from_secs(9_000_000_000);
         let failures = AcmeFailures { recent: vec![future; 4], count: 4, not_before: Some(future) };
         assert_eq!(failures.earliest_attempt(at(1_000_000)), at(1_000_000));
     }

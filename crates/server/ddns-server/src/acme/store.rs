@@ -9,6 +9,7 @@
 
 use crate::acme::certificate::AcmeCertificate;
 use crate::acme::schedule::AcmeFailures;
+use dynflare_core::Timestamp;
 use dynflare_net::files::atomic_file;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -43,9 +44,9 @@ pub(super) struct StoredAcmeState {
     pub(super) order: Option<StoredOrder>,
     /// The directory URL of the authority that issued `certificate.pem`.
     pub(super) issued_by: Option<String>,
-    /// The earliest renewal, in seconds since 1970.
+    /// The earliest renewal.
     #[serde(default)]
-    pub(super) rest_until: u64,
+    pub(super) rest_until: Timestamp,
     #[serde(default)]
     pub(super) failures: AcmeFailures,
     /// The number of refused attempts since the last success. It selects the challenge type.
@@ -168,7 +169,7 @@ async fn write(path: PathBuf, bytes: Vec<u8>) -> Result<(), String> {
 impl StoredAcmeState {
     /// The earliest renewal. A time too far in the future comes from a wrong clock and is ignored.
     pub(super) fn earliest_allowed_renewal(&self, now: SystemTime) -> SystemTime {
-        let until = UNIX_EPOCH.checked_add(Duration::from_secs(self.rest_until));
+        let until = UNIX_EPOCH.checked_add(Duration::from_secs(self.rest_until.as_secs()));
         until.filter(|until| *until <= now + Duration::from_secs(86_400)).unwrap_or(UNIX_EPOCH)
     }
 }

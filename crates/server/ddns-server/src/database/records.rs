@@ -6,6 +6,7 @@ use crate::database::connection::{DatabaseClient, DatabaseError};
 use crate::database::parameter::SqlParameter;
 use crate::database::schema::{EMPTY, TOO_OLD, VERSION};
 use crate::update::handler::UpdateAccountIdentity;
+use dynflare_core::Timestamp;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSetKey};
 use itertools::Itertools;
@@ -256,8 +257,8 @@ pub struct OpenRecord {
 pub struct ZoneClaim {
     /// The version of the accounts.
     pub accounts_version: i64,
-    /// The time of the database, in seconds since 1970.
-    pub now: u64,
+    /// The time of the database.
+    pub now: Timestamp,
     /// The number of updates that are not written yet.
     pub pending_count: u64,
     /// How often writing the zone has failed.
@@ -410,7 +411,7 @@ impl Database {
         };
         Ok(ZoneClaim {
             accounts_version: row.try_get(0)?,
-            now: row.try_get::<_, i64>(1)?.cast_unsigned(),
+            now: Timestamp::from_secs(row.try_get::<_, i64>(1)?.cast_unsigned()),
             pending_count: row.try_get::<_, i64>(8)?.cast_unsigned(),
             failures: row.try_get::<_, Option<i32>>(7)?.unwrap_or_default().cast_unsigned(),
             state,

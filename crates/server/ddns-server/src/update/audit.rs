@@ -12,6 +12,7 @@ use crate::update::handler::{
     DesiredAddress, HostnameUpdate, UpdateAccountIdentity, UpdateOutcome, UpdateRefusal,
 };
 use crate::update::return_codes::{Dyndns2Code, Dyndns2Line};
+use dynflare_core::Timestamp;
 use dynflare_core::address::Family;
 use dynflare_core::record::RrSetKey;
 use dynflare_datagram::JoinedThread;
@@ -42,8 +43,8 @@ const WRITE_INTERVAL: Duration = Duration::from_millis(50);
 /// A line of the log.
 #[derive(Debug, Default, Serialize)]
 pub struct AuditEntry {
-    /// The time in seconds since 1970-01-01 UTC.
-    pub at: u64,
+    /// The time.
+    pub at: Timestamp,
     /// The account of the credentials, or the one that was tried.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub account: Option<String>,

@@ -164,6 +164,7 @@ pub(super) fn worse(one: UpdateOutcome, other: UpdateOutcome) -> UpdateOutcome {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use dynflare_core::Timestamp;
     use dynflare_core::failure::suspension::waits::WaitReason;
     use dynflare_core::name::DomainName;
     use dynflare_core::record::{RecordType, RrSetKey};
@@ -179,8 +180,11 @@ mod tests {
             key,
             RecordOutcome::Failed(refusal, ApplyProgress::Nothing),
         );
-        event.retry.wait =
-            Some(Wait::Timed { until: 1_120, seconds: 120, reason: WaitReason::Failure });
+        event.retry.wait = Some(Wait::Timed {
+            until: Timestamp::from_secs(1_120),
+            seconds: 120,
+            reason: WaitReason::Failure,
+        });
 
         let WriteOutcome::Retry(reason) = to_write_outcome(&event) else { panic!("no retry") };
         assert_eq!(reason.min_wait, Some(Duration::from_secs(120)));

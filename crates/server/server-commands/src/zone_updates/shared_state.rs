@@ -3,6 +3,7 @@
 
 use crate::zone_updates::unsettled::UnsettledWrites;
 use crate::zone_updates::zone_round::OpenUpdate;
+use dynflare_core::Timestamp;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RrSetKey};
 use dynflare_core::saved_state::{SavedRrSetState, SavedState};
@@ -33,7 +34,7 @@ pub(super) fn read_state(
     state: &mut SavedState,
     provider: &str,
     records: &[OpenRecord],
-    now: u64,
+    now: Timestamp,
 ) -> Vec<OpenUpdate> {
     let earlier: Vec<AccountRrSetKey> = state.entries().map(|(key, _)| key.clone()).collect();
     for key in earlier {
@@ -133,7 +134,8 @@ mod tests {
             age: Duration::ZERO,
         };
         let mut state = SavedState::default();
-        let updates = read_state(&mut state, "rfc2136", &[record], 1_800_000_100);
+        let updates =
+            read_state(&mut state, "rfc2136", &[record], Timestamp::from_secs(1_800_000_100));
         assert_eq!(write_states(&state, "rfc2136", &updates)[&key], text);
     }
 }

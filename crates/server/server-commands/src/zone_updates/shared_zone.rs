@@ -17,6 +17,7 @@ use crate::zone_updates::shared_state::{SharedStateStore, read_state, write_stat
 use crate::zone_updates::zone_queue::{QueuedUpdate, ZoneQueue};
 use crate::zone_updates::zone_round::{OpenUpdate, ZoneRound, ZoneRoundRecord, zone_fault};
 use crate::zone_updates::{ZoneContext, later};
+use dynflare_core::Timestamp;
 use dynflare_core::fault::FaultClass;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
@@ -100,8 +101,8 @@ struct WriteTurn {
     claimed: Instant,
     /// How long it lasts without renewal.
     lease: Duration,
-    /// The time of the database, in seconds since 1970.
-    now: u64,
+    /// The time of the database.
+    now: Timestamp,
     /// How often writing the zone has failed before.
     failures: u32,
 }
@@ -506,7 +507,7 @@ fn finish_written(
     context: &ZoneContext,
     records: &[OpenRecord],
     results: &[ZoneRoundRecord],
-    now: u64,
+    now: Timestamp,
 ) -> Vec<FinishedRecord> {
     let updates = results.iter().map(|result| &result.update);
     let mut states = write_states(saved_state, &context.account, updates);

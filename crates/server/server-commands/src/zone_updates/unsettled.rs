@@ -13,6 +13,7 @@
 //!   appear.
 
 use crate::zone_updates::outcome::WriteOutcome;
+use dynflare_core::Timestamp;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_ddns_server::update::handler::UpdateOutcome;
 use serde::{Deserialize, Serialize};
@@ -32,8 +33,8 @@ const MAX_VALUES: usize = 32;
 /// The unsettled writes of one record. This is also their saved form.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct UnsettledWrites {
-    /// The time of the last one, in seconds since 1970.
-    since: u64,
+    /// The time of the last one.
+    since: Timestamp,
     /// Their addresses, as far as they are known. `None` is a deletion.
     values: Vec<Option<IpAddr>>,
     /// Whether a write has succeeded after them.
@@ -42,12 +43,12 @@ pub(super) struct UnsettledWrites {
 
 impl UnsettledWrites {
     /// The writes of a round that was interrupted. Their values are unknown.
-    pub(super) fn new(now: u64) -> Self {
+    pub(super) fn new(now: Timestamp) -> Self {
         Self { since: now, values: Vec::new(), superseded: false }
     }
 
     /// Adds a write.
-    pub(super) fn add(earlier: Option<Self>, value: Option<IpAddr>, now: u64) -> Self {
+    pub(super) fn add(earlier: Option<Self>, value: Option<IpAddr>, now: Timestamp) -> Self {
         let earlier =
             earlier.into_iter().flat_map(|writes| writes.values).filter(|other| *other != value);
         Self {
@@ -72,9 +73,9 @@ impl UnsettledWrites {
         mut self,
         value: Option<IpAddr>,
         outcome: &mut WriteOutcome,
-        now: u64,
+        now: Timestamp,
     ) -> Option<Self> {
-        let age = now.abs_diff(self.since);
+        let age = now.distance(self.since);
         match outcome {
             WriteOutcome::Refused(_) => return None,
             WriteOutcome::Done(_) if age >= MAX_DELAY => return None,
@@ -92,8 +93,8 @@ impl UnsettledWrites {
     }
 
     /// How long to wait for the next check. A late write is most likely at the beginning.
-    pub(super) fn next_check(&self, now: u64) -> Duration {
-        Duration::from_secs((now.abs_diff(self.since) / 2).clamp(1, USUAL_DELAY))
+    pub(super) fn next_check(&self, now: Timestamp) -> Duration {
+        Duration::from_secs((now.distance(self.since) / 2).clamp(1, USUAL_DELAY))
     }
 }
 
@@ -102,7 +103,7 @@ mod tests {
     use super::*;
     use crate::zone_updates::outcome::{RetryReason, RetryScope};
 
-    const START: u64 = 1_800_000_000;
+    const START: Timestamp = Timestamp::from_secs(1_800_000_000);
 
     fn address(last: u8) -> Option<IpAddr> {
         if last == 0 { None } else { Some(IpAddr::from([203, 0, 113, last])) }
@@ -113,7 +114,7 @@ mod tests {
         let is_acknowledged = |last, found: UpdateOutcome, age| {
             let mut outcome = WriteOutcome::Done(found);
             let writes = UnsettledWrites::add(None, address(1), START);
-            assert!(writes.after_round(address(last), &mut outcome, START + age).is_some());
+            assert!(writes.after_round(address(last), &mut outcome, START.plus(age)).is_some());
             matches!(outcome, WriteOutcome::Done(_))
         };
         assert!(is_acknowledged(1, UpdateOutcome::Unchanged, 0), "a late write changes nothing");
@@ -130,8 +131,8 @@ mod tests {
         let mut now = START;
         let mut ages = Vec::new();
         while let Some(open) = writes {
-            now += open.next_check(now).as_secs();
-            ages.push(now - START);
+            now = now.plus(open.next_check(now).as_secs());
+            ages.push(now.since(START));
             writes = open.after_round(
                 address(1),
                 &mut WriteOutcome::Done(UpdateOutcome::Unchanged),

@@ -4,6 +4,7 @@ use crate::zone_updates::ZoneContext;
 use crate::zone_updates::local::LocalProvider;
 use crate::zone_updates::outcome::{RetryReason, RetryScope, WriteOutcome, to_write_outcome};
 use crate::zone_updates::unsettled::UnsettledWrites;
+use dynflare_core::Timestamp;
 use dynflare_core::address::{DetectedAddress, Family};
 use dynflare_core::desired::record_policy::{CleanupPolicy, FamilyRequirement, RecordPolicy};
 use dynflare_core::desired::{AgreedAddresses, DriftPolicy, RecordTemplate};
@@ -44,8 +45,8 @@ pub(super) struct ZoneRound<'t> {
     pub(super) context: &'t ZoneContext,
     /// What the rounds of the zone must know about earlier ones.
     pub(super) state: &'t StateHandle,
-    /// The current time, in seconds since 1970.
-    pub(super) now: u64,
+    /// The current time.
+    pub(super) now: Timestamp,
 }
 
 /// How long changes of a local zone are remembered. The safety checks only need the last hour.
@@ -253,11 +254,11 @@ pub(super) fn zone_fault(results: &[ZoneRoundRecord]) -> Option<(RetryReason, &O
 }
 
 /// Removes changes of a local zone that the safety checks no longer need.
-pub(super) fn forget_old_changes(stored_state: &mut SavedState, now: u64) {
+pub(super) fn forget_old_changes(stored_state: &mut SavedState, now: Timestamp) {
     let old: Vec<AccountRrSetKey> = stored_state
         .entries()
         .filter(|(_, entry)| {
-            entry.changes.last().is_none_or(|change| change.at.abs_diff(now) > HOUR)
+            entry.changes.last().is_none_or(|change| change.at.distance(now) > HOUR)
         })
         .map(|(record_key, _)| record_key.clone())
         .collect();

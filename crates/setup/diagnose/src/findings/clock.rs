@@ -3,6 +3,7 @@
 
 use crate::findings::Finding;
 use crate::findings::FindingSubject::Clock;
+use dynflare_core::Timestamp;
 use dynflare_core::failure::problem::EARLIEST_TIME;
 use dynflare_messages::clean::Cleaner;
 use dynflare_net::text::suggest::quoted_list;
@@ -24,11 +25,10 @@ const SYNC_HINT: &str = "set the clock, and enable time synchronization (NTP), f
 
 const COMPARE_HINT: &str = "compare this machine's clock with a reliable one";
 
-/// The findings about the clock, which shows `now`, in seconds since 1970. `servers` says how many
-/// seconds the clock of each server is ahead of it. The signatures of the `signed_accounts` include
-/// the time.
+/// The findings about the clock, which shows `now`. `servers` says how many seconds the clock of
+/// each server is ahead of it. The signatures of the `signed_accounts` include the time.
 pub fn judge(
-    now: u64,
+    now: Timestamp,
     servers: &[(String, i64)],
     signed_accounts: &[&str],
     cleaner: &Cleaner,
@@ -107,7 +107,7 @@ mod tests {
     use dynflare_messages::problem::ProblemLevel;
 
     fn findings(
-        now: u64,
+        now: Timestamp,
         offsets: &[i64],
         signed_accounts: &[&str],
     ) -> Vec<(ProblemLevel, String)> {
@@ -121,7 +121,7 @@ mod tests {
 
     #[test]
     fn the_majority_of_the_servers_decides_on_the_time() {
-        const NOW: u64 = 1_795_000_000;
+        const NOW: Timestamp = Timestamp::from_secs(1_795_000_000);
         let day = 86_400;
         for (offsets, signed_accounts, expected) in [
             (
@@ -196,7 +196,13 @@ mod tests {
     #[test]
     fn a_clock_of_1970_is_wrong_even_if_all_servers_agree() {
         let message = "this machine's clock shows 1970-01-01 00:01 UTC, which is wrong";
-        assert_eq!(findings(60, &[], &[]), [(ProblemLevel::Error, message.to_owned())]);
-        assert_eq!(findings(60, &[0, 0], &[]), [(ProblemLevel::Error, message.to_owned())]);
+        assert_eq!(
+            findings(Timestamp::from_secs(60), &[], &[]),
+            [(ProblemLevel::Error, message.to_owned())]
+        );
+        assert_eq!(
+            findings(Timestamp::from_secs(60), &[0, 0], &[]),
+            [(ProblemLevel::Error, message.to_owned())]
+        );
     }
 }

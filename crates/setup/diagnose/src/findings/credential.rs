@@ -2,6 +2,7 @@
 //! permissions.
 
 use crate::findings::{Finding, FindingSubject};
+use dynflare_core::Timestamp;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_edit::entries::list_names;
@@ -30,8 +31,8 @@ pub struct CredentialFacts<'a> {
     pub zones: &'a BTreeSet<DomainName>,
     /// Whether unlisted hostnames follow the address, which needs its other zones, too.
     pub updates_unlisted: bool,
-    /// The time, in seconds since 1970.
-    pub now: u64,
+    /// The time.
+    pub now: Timestamp,
 }
 
 impl CredentialFacts<'_> {
@@ -254,7 +255,7 @@ mod tests {
     use super::*;
     use dynflare_core::fault::FaultClass;
 
-    const NOW: u64 = 1_795_000_000;
+    const NOW: Timestamp = Timestamp::from_secs(1_795_000_000);
 
     fn zone(name: &str, writes: Option<bool>, excess: &[&str]) -> ZonePermissions {
         let name = DomainName::parse(name).expect("a name");
@@ -279,7 +280,7 @@ mod tests {
         }
     }
 
-    fn good(until: Option<u64>) -> CredentialValidity {
+    fn good(until: Option<Timestamp>) -> CredentialValidity {
         CredentialValidity::Valid { from: None, until }
     }
 
@@ -334,12 +335,12 @@ mod tests {
                 "`cf`: the token is accepted; it has access to example.org",
             ),
             (
-                token(Ok(good(Some(NOW + 14 * 86_400))), zones()),
+                token(Ok(good(Some(NOW.plus(14 * 86_400)))), zones()),
                 ProblemLevel::Ok,
                 "`cf`: the token is valid until 2026-12-02 11:06 UTC; it has access to example.org",
             ),
             (
-                token(Ok(good(Some(NOW + 3 * 86_400))), zones()),
+                token(Ok(good(Some(NOW.plus(3 * 86_400)))), zones()),
                 ProblemLevel::Warning,
                 "`cf`: the token expires in 3 days, on 2026-11-21 11:06 UTC",
             ),
@@ -359,7 +360,10 @@ mod tests {
                 "`cf`: the token is disabled",
             ),
             (
-                token(Ok(CredentialValidity::Valid { from: Some(NOW + 60), until: None }), zones()),
+                token(
+                    Ok(CredentialValidity::Valid { from: Some(NOW.plus(60)), until: None }),
+                    zones(),
+                ),
                 ProblemLevel::Error,
                 "`cf`: the token is not valid before 2026-11-18 11:07 UTC",
             ),

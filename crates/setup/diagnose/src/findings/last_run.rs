@@ -2,6 +2,7 @@
 //! updating them, so the other checks can pass nevertheless.
 
 use crate::findings::{Finding, FindingSubject};
+use dynflare_core::Timestamp;
 use dynflare_core::failure::incident::impact::ValueVerdict;
 use dynflare_core::failure::incident::{IncidentEntry, Incidents};
 use dynflare_core::saved_state::SavedState;
@@ -12,12 +13,11 @@ use dynflare_report::status::DaemonProblem;
 use dynflare_report::time_format::format_ago;
 use dynflare_report::words::{group, join_some};
 
-/// The findings about the records that still need the change that failed. `now` is in seconds
-/// since 1970.
+/// The findings about the records that still need the change that failed.
 pub fn judge(
     events: &[RecordEvent],
     incidents: &Incidents,
-    now: u64,
+    now: Timestamp,
     cleaner: &Cleaner,
 ) -> Vec<Finding> {
     let mut failed = Vec::new();
@@ -125,13 +125,21 @@ mod tests {
         let mut incidents = Incidents::default();
         for name in names {
             let record_key = AccountRrSetKey { account: "cf".to_owned(), key: key(name) };
-            let incident = Incident { known: SentNotification::Failing, ..Incident::begin(900) };
-            incidents.note(&record_key, incident, "the token cannot write", 900);
+            let incident = Incident {
+                known: SentNotification::Failing,
+                ..Incident::begin(Timestamp::from_secs(900))
+            };
+            incidents.note(
+                &record_key,
+                incident,
+                "the token cannot write",
+                Timestamp::from_secs(900),
+            );
         }
         let unchanged = RecordOutcome::Unchanged(vec!["203.0.113.7".to_owned()]);
         let events =
             [event(names[0], pending()), event(names[1], pending()), event(names[2], unchanged)];
-        let findings = judge(&events, &incidents, 1_000, &Cleaner::default());
+        let findings = judge(&events, &incidents, Timestamp::from_secs(1_000), &Cleaner::default());
         let message = "the last update of a.example A and b.example A at cf failed 100 seconds \
                        ago: the token cannot write";
         assert_eq!(level_and_message(findings), [(ProblemLevel::Error, message.to_owned())]);

@@ -3,6 +3,7 @@
 
 use crate::findings::record::is_overwritten;
 use crate::findings::{Finding, FindingSubject};
+use dynflare_core::Timestamp;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::problem::ProblemLevel;
 use dynflare_messages::record::RecordIdentity;
@@ -21,12 +22,11 @@ const DAY: u64 = 86_400;
 /// The number of changes per day between two values that causes a warning.
 const MIN_ALTERNATIONS: usize = 4;
 
-/// The findings, from the current records and from the history (oldest first). `now` is in seconds
-/// since 1970.
+/// The findings, from the current records and from the history (oldest first).
 pub fn judge(
     events: &[RecordEvent],
     history: &[HistoryEvent],
-    now: u64,
+    now: Timestamp,
     cleaner: &Cleaner,
 ) -> Vec<Finding> {
     let records: BTreeSet<RecordIdentity> = events.iter().map(RecordEvent::identity).collect();
@@ -54,7 +54,7 @@ pub fn judge(
 
 /// A change that Dynflare has made.
 struct Change<'n> {
-    at: u64,
+    at: Timestamp,
     from: &'n [String],
     to: &'n [String],
 }
@@ -72,7 +72,7 @@ impl<'n> Change<'n> {
 fn changed_by_others(
     record: &RecordIdentity,
     changes: &[Change<'_>],
-    now: u64,
+    now: Timestamp,
     cleaner: &Cleaner,
 ) -> Option<Finding> {
     let mut own_values: BTreeSet<&String> = BTreeSet::new();
@@ -80,7 +80,7 @@ fn changed_by_others(
     for change in changes {
         let is_restored =
             !change.to.is_empty() && change.to.iter().all(|value| own_values.contains(value));
-        if is_restored && now.saturating_sub(change.at) <= WEEK {
+        if is_restored && now.since(change.at) <= WEEK {
             restored.push(change);
         }
         own_values.retain(|value| !change.from.contains(value));
@@ -108,11 +108,11 @@ fn changed_by_others(
 fn alternating_addresses(
     record: &RecordIdentity,
     changes: &[Change<'_>],
-    now: u64,
+    now: Timestamp,
     cleaner: &Cleaner,
 ) -> Option<Finding> {
     let mut pairs: BTreeMap<[&[String]; 2], usize> = BTreeMap::new();
-    for change in changes.iter().filter(|change| now.saturating_sub(change.at) <= DAY) {
+    for change in changes.iter().filter(|change| now.since(change.at) <= DAY) {
         if !change.from.is_empty() && !change.to.is_empty() {
             let mut pair = [change.from, change.to];
             pair.sort_unstable();
@@ -155,7 +155,7 @@ mod tests {
     use dynflare_report::event::DnsKnowledge;
     use dynflare_report::event::RecordOutcome;
 
-    const NOW: u64 = 1_795_000_000;
+    const NOW: Timestamp = Timestamp::from_secs(1_795_000_000);
 
     fn event() -> RecordEvent {
         let name = DomainName::parse("home.example.org").expect("a name");
@@ -170,7 +170,7 @@ mod tests {
         let history_event = changes.iter().rev().zip(1..).map(|((from, to), hours)| {
             let from = (*from != "?").then(|| words(from));
             let details = HistoryEventDetails::Changed { from, to: words(to) };
-            HistoryEvent::new(NOW - hours * 3600, event().identity(), details)
+            HistoryEvent::new(NOW.minus(hours * 3600), event().identity(), details)
         });
         let mut history: Vec<HistoryEvent> = history_event.collect();
         history.reverse();
@@ -249,7 +249,7 @@ mod tests {
             has_routing_lines: false,
             has_working_ipv4: false,
             publication_time: None,
-            written: Some(0),
+            written: Some(Timestamp::EPOCH),
             now: NOW,
         };
         let look = |earlier: &DnsState, address: &str| {

@@ -2,6 +2,7 @@
 
 use crate::transaction::Transaction;
 use dynflare_config::Settings;
+use dynflare_core::Timestamp;
 use dynflare_core::saved_state::SavedState;
 use dynflare_daemon::evaluate_single_run;
 use dynflare_messages::clean::Cleaner;
@@ -63,7 +64,7 @@ impl Transaction<'_> {
     }
 
     /// The events for new public addresses, and for the problems that the task has ended.
-    fn note_connection_and_ends(&self, now: u64) -> Vec<HistoryEvent> {
+    fn note_connection_and_ends(&self, now: Timestamp) -> Vec<HistoryEvent> {
         // A daemon that has loaded the new configuration may have written them already.
         self.state.refresh();
         let mut state = self.state.lock();
@@ -118,7 +119,7 @@ impl Transaction<'_> {
     fn evaluate_like_a_check(
         &self,
         state: &mut SavedState,
-        now: u64,
+        now: Timestamp,
         cleaner: &Cleaner,
     ) -> Vec<HistoryEvent> {
         let mut settings = Settings::clone(&self.settings);
@@ -133,7 +134,7 @@ impl Transaction<'_> {
     ///
     /// A task sends no notifications. It therefore leaves changes, recoveries and the news about
     /// DNS for the next check to report.
-    fn save_status_details(&self, mut evaluated: SavedState, now: u64) {
+    fn save_status_details(&self, mut evaluated: SavedState, now: Timestamp) {
         let current = self.state.lock().clone();
         for result in &self.events {
             let key = result.account_rrset_key();

@@ -1,6 +1,7 @@
 //! Generates the reference page about notifications, with example messages.
 
 use crate::docs::{add_table, anchor, heading, start_page, write_to};
+use dynflare_core::Timestamp;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_notification_services::kinds::{
@@ -13,7 +14,7 @@ use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, StoredBa
 use dynflare_report::status::FailureImpact;
 
 /// 2026-11-23 08:00 UTC.
-const EXAMPLE_TIME: u64 = 1_795_420_800;
+const EXAMPLE_TIME: Timestamp = Timestamp::from_secs(1_795_420_800);
 
 const INTRODUCTION: &str = "\
 Dynflare can notify you when a record changes or fails. Add a table for each target:
@@ -254,7 +255,7 @@ fn news(details: HistoryEventDetails) -> HistoryEvent {
         name: "home.example.org".into(),
         rtype: "A".into(),
     };
-    HistoryEvent::new(EXAMPLE_TIME + 3 * 3600, Some(record), details)
+    HistoryEvent::new(EXAMPLE_TIME.plus(3 * 3600), Some(record), details)
 }
 
 fn examples() -> Vec<HistoryEvent> {

@@ -62,7 +62,12 @@ impl<'p, 'l> Person<'p, 'l> {
     }
 
     /// Judges a command or a form. Only a success has a `report`.
-    async fn end_attempt(&mut self, before: &Situation, choices: &Choices, report: Option<Report<'_>>) {
+    async fn end_attempt(
+        &mut self,
+        before: &Situation,
+        choices: &Choices,
+        report: Option<Report<'_>>,
+    ) {
         if self.installation.has_daemon() {
             self.installation.wait_for_checks(1).await;
         }
@@ -74,8 +79,7 @@ impl<'p, 'l> Person<'p, 'l> {
         self.user.adopt(choices, &after.entries);
         self.referee.judge_task(self.user, &choices.hostnames(), &before.records, &after.records);
         if let Some(report) = report {
-            Success { report, choices, user: self.user, before, after: &after }
-                .judge(self.referee);
+            Success { report, choices, user: self.user, before, after: &after }.judge(self.referee);
         }
     }
 }

@@ -7,8 +7,8 @@
 use crate::settings::calendar::{CalendarSchedule, ScheduleError};
 use croner::Cron;
 use croner::parser::{CronParser, Seconds, Year};
+use dynflare_core::Timestamp;
 use dynflare_net::text::suggest::did_you_mean;
-use jiff::Timestamp;
 use jiff::tz::TimeZone;
 
 /// The fields of an expression, and their allowed values.
@@ -29,7 +29,7 @@ const KEYWORDS: &[&str] =
     &["@yearly", "@annually", "@monthly", "@weekly", "@daily", "@midnight", "@hourly"];
 
 /// 2026-01-01 00:00 UTC. An expression is invalid if it has no occurrence after this time.
-const PROBE_START: u64 = 1_767_225_600;
+const PROBE_START: Timestamp = Timestamp::from_secs(1_767_225_600);
 
 /// The time zone of a schedule.
 #[derive(Clone)]
@@ -97,12 +97,12 @@ impl CronSchedule {
 }
 
 impl CalendarSchedule for CronSchedule {
-    fn next(&self, after: u64) -> Option<u64> {
-        let after = Timestamp::from_second(after.try_into().ok()?)
+    fn next(&self, after: Timestamp) -> Option<Timestamp> {
+        let after = jiff::Timestamp::from_second(after.as_secs().try_into().ok()?)
             .ok()?
             .to_zoned_datetime(self.zone.clone());
         let next = self.cron.find_next_occurrence(&after, false).ok()?;
-        next.timestamp().as_second().try_into().ok()
+        next.timestamp().as_second().try_into().ok().map(Timestamp::from_secs)
     }
 }
 

@@ -1,6 +1,7 @@
 //! Tests expressions, clock changes and error messages.
 
 use super::*;
+use dynflare_core::Timestamp;
 use dynflare_testkit::requirements::installed;
 
 /// The time zone rule of Berlin. The name is not used, because the time zone database may be
@@ -8,9 +9,9 @@ use dynflare_testkit::requirements::installed;
 const BERLIN: &str = "CET-1CEST,M3.5.0,M10.5.0/3";
 
 /// 2026-03-29 00:00:00 UTC: one hour later, clocks in Berlin change from 02:00 to 03:00.
-const SPRING: u64 = 1_774_742_400;
+const SPRING: Timestamp = Timestamp::from_secs(1_774_742_400);
 /// 2026-10-25 00:00:00 UTC: one hour later, clocks in Berlin change from 03:00 to 02:00.
-const AUTUMN: u64 = 1_792_886_400;
+const AUTUMN: Timestamp = Timestamp::from_secs(1_792_886_400);
 
 const MINUTE: u64 = 60;
 const HOUR: u64 = 60 * MINUTE;
@@ -22,31 +23,31 @@ fn times(text: &str, zone: &str) -> CronSchedule {
 }
 
 /// The occurrences within a time span after `from`, relative to it.
-fn within(times: &CronSchedule, from: u64, span: u64) -> Vec<u64> {
-    let next = |at: &u64| times.next(*at).filter(|next| *next <= from + span);
-    std::iter::successors(next(&from), next).map(|at| at - from).collect()
+fn within(times: &CronSchedule, from: Timestamp, span: u64) -> Vec<u64> {
+    let next = |at: &Timestamp| times.next(*at).filter(|next| *next <= from.plus(span));
+    std::iter::successors(next(&from), next).map(|at| at.since(from)).collect()
 }
 
 #[test]
 fn every_five_minutes_occurs_on_the_five_minutes_and_always_later() {
     let times = times("*/5 * * * *", "UTC");
-    assert_eq!(within(&times, SPRING + 1, HOUR).len(), 12);
-    assert_eq!(times.next(SPRING), Some(SPRING + 5 * MINUTE));
-    assert_eq!(times.next(SPRING + 5 * MINUTE - 1), Some(SPRING + 5 * MINUTE));
+    assert_eq!(within(&times, SPRING.plus(1), HOUR).len(), 12);
+    assert_eq!(times.next(SPRING), Some(SPRING.plus(5 * MINUTE)));
+    assert_eq!(times.next(SPRING.plus(5 * MINUTE).minus(1)), Some(SPRING.plus(5 * MINUTE)));
 }
 
 #[test]
 fn a_time_skipped_in_spring_is_moved_to_the_clock_change() {
     // 02:30 does not exist on March 29. It exists on the days before and after.
     let times = times("30 2 * * *", BERLIN);
-    let start = SPRING - DAY;
+    let start = SPRING.minus(DAY);
     assert_eq!(within(&times, start, 3 * DAY), [HOUR + HOUR / 2, DAY + HOUR, 2 * DAY + HOUR / 2]);
 }
 
 #[test]
 fn a_time_repeated_in_autumn_only_occurs_once() {
     let times = times("30 2 * * *", BERLIN);
-    let start = AUTUMN - DAY;
+    let start = AUTUMN.minus(DAY);
     // 02:30 is 00:30 UTC in summer and 01:30 UTC in winter.
     assert_eq!(
         within(&times, start, 3 * DAY),
@@ -58,7 +59,7 @@ fn a_time_repeated_in_autumn_only_occurs_once() {
 fn a_minute_interval_continues_through_clock_changes() {
     let times = times("*/15 * * * *", BERLIN);
     for change in [SPRING, AUTUMN] {
-        let found = within(&times, change - HOUR, 5 * HOUR);
+        let found = within(&times, change.minus(HOUR), 5 * HOUR);
         let expected: Vec<u64> = (1..=20).map(|quarter| quarter * 15 * MINUTE).collect();
         assert_eq!(found, expected);
     }
@@ -73,7 +74,7 @@ fn finds_a_time_zone_by_name() {
 
     let zone = ScheduleTimeZone::parse("Europe/Berlin").expect("a time zone");
     let by_name = CronSchedule::parse("30 2 * * *", &zone).expect("an expression");
-    for start in [SPRING - DAY, AUTUMN - DAY] {
+    for start in [SPRING.minus(DAY), AUTUMN.minus(DAY)] {
         assert_eq!(
             within(&by_name, start, 3 * DAY),
             within(&times("30 2 * * *", BERLIN), start, 3 * DAY)
@@ -145,7 +146,7 @@ fn accepts_keywords_and_names() {
     assert_eq!(within(&times("0 6 * * MON-FRI", "UTC"), SPRING, 7 * DAY).len(), 5);
     // A leap day is found even if it is years away.
     let leap = times("0 0 29 2 *", "UTC").next(SPRING).expect("2028");
-    assert_eq!(leap, 1_835_395_200);
+    assert_eq!(leap, Timestamp::from_secs(1_835_395_200));
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Updates the circuit breakers of the sources after a detection.
 
 use crate::detection::DetectionReport;
+use dynflare_core::Timestamp;
 use dynflare_core::address::Family;
 use dynflare_core::fault::Fault;
 use dynflare_core::quorum::breaker::{
@@ -25,7 +26,7 @@ pub struct OpenBreaker {
 pub(crate) fn note(
     breakers: &mut SourceBreakers,
     report: &DetectionReport,
-    now: u64,
+    now: Timestamp,
 ) -> Vec<OpenBreaker> {
     let mut opened = Vec::new();
     let family = report.family();
@@ -57,7 +58,7 @@ pub(crate) fn note(
         {
             let source = id.clone();
             let fault = failure.fault.clone();
-            let pause_seconds = until.saturating_sub(now);
+            let pause_seconds = until.since(now);
             opened.push(OpenBreaker { source, family, pause_seconds, fault });
         }
     }

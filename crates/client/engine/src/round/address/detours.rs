@@ -5,6 +5,7 @@
 use crate::detection::{DetectionReport, DetourFinding};
 use crate::round::address::detection_history::DetectionHistory;
 use crate::round::address::review::ReviewSetup;
+use dynflare_core::Timestamp;
 use dynflare_core::address::Family;
 use dynflare_core::quorum::uplink::detour::{Detour, DetourDecision, PublishedMatch, RouteHistory};
 use dynflare_core::quorum::uplink::new_vpn::VpnVerdict;
@@ -192,7 +193,7 @@ fn route_of_answer(
 }
 
 /// Saves on which way the public address was detected.
-pub(crate) fn note_route(routes: &mut RouteHistory, report: &DetectionReport, now: u64) {
+pub(crate) fn note_route(routes: &mut RouteHistory, report: &DetectionReport, now: Timestamp) {
     // A named source need not use the route to the Internet.
     if report.named_source.is_some() {
         return;

@@ -44,6 +44,7 @@ impl VoteScope {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use dynflare_core::Timestamp;
     use dynflare_core::address::Family;
     use dynflare_core::failure::incident::Incident;
     use dynflare_core::name::DomainName;
@@ -63,8 +64,13 @@ mod tests {
         let name = DomainName::parse("home.example.org").expect("a name");
         let key = RrSetKey { name, rtype: RecordType::A };
         let record = AccountRrSetKey { account: "home".into(), key };
-        let incident = Incident::begin(1_000);
-        state.incidents.note(&record, incident, "no IP lookup service has answered", 1_000);
+        let incident = Incident::begin(Timestamp::from_secs(1_000));
+        state.incidents.note(
+            &record,
+            incident,
+            "no IP lookup service has answered",
+            Timestamp::from_secs(1_000),
+        );
 
         assert_eq!(widening(&state), Widening::AfterPanel { known: None });
     }

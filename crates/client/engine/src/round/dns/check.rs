@@ -9,6 +9,7 @@ use crate::round::dns::regular_check::{
 };
 use crate::round::record::{RecordEvents, RoundRecord};
 use crate::round::shared::other_addresses;
+use dynflare_core::Timestamp;
 use dynflare_core::decision::dns_rule::{DnsFacts, DnsObservation};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
@@ -24,7 +25,7 @@ pub(crate) struct UnchangedRecord {
     pub(crate) values: Vec<String>,
     pub(crate) looks: Vec<DnsAnswers>,
     /// When the values were written, before this round could repeat them.
-    written: Option<u64>,
+    written: Option<Timestamp>,
 }
 
 impl UnchangedRecord {

@@ -56,7 +56,7 @@ fn needs_look(record: RoundRecord, event: &RecordEvent) -> bool {
     let is_outdated = values.is_some_and(|values| {
         event.desired_values().iter().any(|desired| !values.contains(desired))
     });
-    is_outdated || at.abs_diff(record.now()) >= LOOK_INTERVAL
+    is_outdated || at.distance(record.now()) >= LOOK_INTERVAL
 }
 
 fn last_look(record: RoundRecord) -> DnsLook {
@@ -80,7 +80,7 @@ fn note_look(record: RoundRecord, event: &mut RecordEvent, looks: &[DnsAnswers])
     let shown = facts.shown_values(&earlier, looks);
     let is_corrected = shown.as_deref() == Some(event.desired_values());
     look.values = shown.or(look.values);
-    if look.at.abs_diff(record.now()) >= LOOK_INTERVAL {
+    if look.at.distance(record.now()) >= LOOK_INTERVAL {
         look.at = record.now();
     }
     record.state().details_mut(&record.account_rrset_key()).dns_look = Some(look);

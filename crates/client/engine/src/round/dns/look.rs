@@ -5,6 +5,7 @@ use crate::confirm::DnsQuestion;
 use crate::round::input::DnsView;
 use crate::round::isolation::run_all;
 use crate::round::record::RoundRecord;
+use dynflare_core::Timestamp;
 use dynflare_core::decision::dns_rule::{DnsFacts, DnsProvider};
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
@@ -159,7 +160,7 @@ impl RoundRecord<'_> {
     }
 
     /// When these values were last written, if the state knows that.
-    pub(super) fn written_at(self, values: &[String], state: &SavedState) -> Option<u64> {
+    pub(super) fn written_at(self, values: &[String], state: &SavedState) -> Option<Timestamp> {
         let key = self.account_rrset_key();
         let saved = state.published(&key)?;
         let written = state.last_written(&key)?;
@@ -179,7 +180,7 @@ impl RoundRecord<'_> {
         let key = self.account_rrset_key();
         let changed = state.changes(&key).iter().rfind(|change| !change.to.is_empty())?.at;
         let is_last_write = state.last_written(&key) == Some(changed);
-        (is_last_write || changed.abs_diff(self.now()) < seconds).then_some(seconds)
+        (is_last_write || changed.distance(self.now()) < seconds).then_some(seconds)
     }
 }
 

@@ -15,6 +15,7 @@ use crate::round::input::sightings::{ExpectedAnswer, HOUR};
 use crate::round::input::{DnsView, RegularCheck};
 use crate::round::record::RoundRecord;
 use crate::round::shared::other_addresses::{self, AnswerOrigin};
+use dynflare_core::Timestamp;
 use dynflare_core::desired::{DesiredRrSet, DesiredRrSetOutcome};
 use dynflare_core::name::DomainName;
 use dynflare_core::saved_state::dns_finding::{DnsAnswers, DnsObstacle};
@@ -136,11 +137,11 @@ pub(super) fn has_turn_in_other_checks(record: RoundRecord) -> bool {
     }
 
     record.up_to_date_rrset.is_some()
-        || last_asked(record).is_some_and(|asked| asked.abs_diff(record.now()) < HOUR)
+        || last_asked(record).is_some_and(|asked| asked.distance(record.now()) < HOUR)
 }
 
 /// When a regular check has last looked up a record.
-fn last_asked(record: RoundRecord) -> Option<u64> {
+fn last_asked(record: RoundRecord) -> Option<Timestamp> {
     let sightings = record.round().regular_check.as_ref()?.sightings.lock();
     Some(sightings.get(&record.account_rrset_key())?.asked)
 }

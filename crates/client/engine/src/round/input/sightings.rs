@@ -1,6 +1,7 @@
 //! What the name servers have returned in the daemon's regular checks. An answer that is both
 //! unexpected and new makes the daemon read the record at its provider.
 
+use dynflare_core::Timestamp;
 use dynflare_core::desired::{DesiredRrSet, DriftPolicy};
 use dynflare_core::record::{AccountRrSetKey, RrSet};
 use dynflare_core::saved_state::dns_finding::{DnsAnswers, DnsObstacle};
@@ -15,14 +16,14 @@ pub(crate) const HOUR: u64 = 60 * 60;
 /// What the name servers have returned for each record since it was last changed.
 pub type DnsSightings = Arc<Mutex<BTreeMap<AccountRrSetKey, DnsSighting>>>;
 
-/// The same for one record. Times are in seconds since 1970-01-01 UTC.
+/// The same for one record.
 #[derive(Debug, Default)]
 pub struct DnsSighting {
-    pub(crate) asked: u64,
+    pub(crate) asked: Timestamp,
     /// The answers of the last check. `None` before the first one.
     answers: Option<Vec<RrSet>>,
     /// When unexpected answers have caused a read.
-    reads: Vec<u64>,
+    reads: Vec<Timestamp>,
 }
 
 impl DnsSighting {
@@ -37,7 +38,7 @@ impl DnsSighting {
         &mut self,
         answers: &DnsAnswers,
         expected: &ExpectedAnswer,
-        now: u64,
+        now: Timestamp,
     ) -> bool {
         self.asked = now;
         let answers = match answers {
@@ -57,7 +58,7 @@ impl DnsSighting {
             .any(|answer| !self.answers.iter().flatten().any(|earlier| is_same(earlier, answer)));
 
         // An answer stays new until it may cause a read.
-        self.reads.retain(|at| at.abs_diff(now) < HOUR);
+        self.reads.retain(|at| at.distance(now) < HOUR);
         if is_new && self.reads.len() >= MAX_READS {
             return false;
         }
@@ -130,7 +131,7 @@ mod tests {
                     values: vec![format!("192.0.2.{host}")],
                     ttl: Some(60),
                 };
-                sighting.note(&Ok(vec![answer]), &expected, now)
+                sighting.note(&Ok(vec![answer]), &expected, Timestamp::from_secs(now))
             },
         );
         assert_eq!(reads, [true, false, true, true, false, true, false]);

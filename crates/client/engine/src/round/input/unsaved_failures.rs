@@ -5,6 +5,7 @@
 
 use crate::event::RetryFacts;
 use crate::event::{ApplyProgress, KnowledgeOrigin, RecordEvent, RecordOutcome};
+use dynflare_core::Timestamp;
 use dynflare_core::failure::suspension::waits::{
     FailedAttempt, FailureKind, Wait, WaitFacts, WaitPeriod, WaitReason, decide_wait,
 };
@@ -13,7 +14,7 @@ use dynflare_core::record::AccountRrSetKey;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// The failures that the saved state does not have. Times are in seconds since 1970-01-01 UTC.
+/// The failures that the saved state does not have.
 #[derive(Clone, Debug, Default)]
 pub struct UnsavedFailures {
     by_record: BTreeMap<AccountRrSetKey, (FailedAttempt, FailureReport)>,
@@ -34,7 +35,7 @@ impl UnsavedFailures {
         &mut self,
         event: &RecordEvent,
         mut kind: FailureKind,
-        now: u64,
+        now: Timestamp,
     ) -> Option<Wait> {
         let key = event.account_rrset_key();
         let values = event.desired_values();
@@ -85,12 +86,12 @@ impl UnsavedFailures {
     }
 
     /// Whether a record waits, unless it needs other values than before.
-    pub fn is_waiting(&self, key: &AccountRrSetKey, now: u64) -> bool {
+    pub fn is_waiting(&self, key: &AccountRrSetKey, now: Timestamp) -> bool {
         let values = self.by_record.get(key).map_or(&[][..], |(attempt, _)| &attempt.values);
         self.wait(key, values, now).is_some()
     }
 
-    fn wait(&self, key: &AccountRrSetKey, values: &[String], now: u64) -> Option<Wait> {
+    fn wait(&self, key: &AccountRrSetKey, values: &[String], now: Timestamp) -> Option<Wait> {
         decide_wait(&WaitFacts {
             values,
             requested: self.by_account.get(&key.account).map(|(period, _)| *period),
@@ -105,7 +106,7 @@ impl UnsavedFailures {
         &self,
         key: &AccountRrSetKey,
         values: &[String],
-        now: u64,
+        now: Timestamp,
         event: impl FnOnce(RecordOutcome) -> RecordEvent,
     ) -> Option<RecordEvent> {
         let wait = self.wait(key, values, now)?;

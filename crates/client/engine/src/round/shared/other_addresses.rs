@@ -136,7 +136,7 @@ pub(crate) fn add_unlisted(
 fn recent_own_addresses(record: RoundRecord) -> BTreeSet<IpAddr> {
     let state = record.state();
     let changes = state.changes(&record.account_rrset_key()).iter();
-    let recent = changes.filter(|change| change.at.abs_diff(record.now()) < NAME_SERVER_LAG);
+    let recent = changes.filter(|change| change.at.distance(record.now()) < NAME_SERVER_LAG);
     parse(recent.flat_map(|change| &change.from))
 }
 

@@ -1,5 +1,6 @@
 //! The form in which the saved state keeps a provider's refusal.
 
+use dynflare_core::Timestamp;
 use dynflare_core::failure::suspension::Suspension;
 use dynflare_core::fault::Fault;
 use dynflare_core::saved_state::SettingsFingerprint;
@@ -8,7 +9,11 @@ use dynflare_core::saved_state::SettingsFingerprint;
 const MAX_REPLY_LENGTH: usize = 200;
 
 /// A reply from this time, with the fingerprint of the settings that it is about.
-pub(crate) fn saved_reply(fault: &Fault, settings: SettingsFingerprint, since: u64) -> Suspension {
+pub(crate) fn saved_reply(
+    fault: &Fault,
+    settings: SettingsFingerprint,
+    since: Timestamp,
+) -> Suspension {
     let SettingsFingerprint { salt, mark } = settings;
     let Fault { class, what, said, .. } = fault;
 

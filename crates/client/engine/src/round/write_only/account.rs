@@ -7,6 +7,7 @@ use crate::round::context::RoundContext;
 use crate::round::input::Round;
 use crate::round::record::RoundRecord;
 use crate::round::write_only::other_family::{FamilyAddress, OtherFamily};
+use dynflare_core::Timestamp;
 use dynflare_core::address::Family;
 use dynflare_core::failure::suspension::Suspension;
 use dynflare_core::failure::suspension::waits::FailureKind;
@@ -37,7 +38,7 @@ impl<'a> WriteOnlyAccount<'a> {
         &self.context.round
     }
 
-    pub(super) fn now(self) -> u64 {
+    pub(super) fn now(self) -> Timestamp {
         self.round().now
     }
 

@@ -6,6 +6,7 @@ use crate::event::{RecordEvent, RecordOutcome, RepeatObstacle};
 use crate::round::write_only::pass::{PushTarget, from_saved_state};
 use crate::round::write_only::pauses::{Pause, PauseReach, SavedFailure, find_pause};
 use crate::round::write_only::waits::minimum_interval;
+use dynflare_core::Timestamp;
 use dynflare_core::failure::suspension::waits::{FailureKind, RefusalKind, Wait, WaitReason};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
@@ -36,7 +37,7 @@ fn requested_fault(PushTarget { account, record, .. }: &PushTarget) -> Fault {
     let reply = state.suspensions.requested(account.name, record.name(), account.now());
     let reply = reply.expect("invariant: it has named a wait");
 
-    let remaining = reply.until.map(|until| until.saturating_sub(account.now()));
+    let remaining = reply.until.map(|until| until.since(account.now()));
     dated_fault(reply.fault(), reply.since).with_retry_after(remaining.map(Duration::from_secs))
 }
 
@@ -49,10 +50,10 @@ fn interval_fault(target: &PushTarget) -> Fault {
     let what = format!(
         "the last update was {} s ago, but the provider requires {} s between two updates; \
          nothing was sent",
-        account.now() - interval.start,
+        account.now().since(interval.start),
         interval.seconds
     );
-    let remaining = Duration::from_secs(interval.end().saturating_sub(account.now()));
+    let remaining = Duration::from_secs(interval.end().since(account.now()));
     Fault::new(FaultClass::RateLimited, what).with_retry_after(Some(remaining))
 }
 
@@ -130,7 +131,7 @@ fn own_account_advice(name: &DomainName) -> String {
 
 /// Adds the time of the last request to an earlier reply. In parentheses, it is no reason to save
 /// the state (`state_file/idle.rs`).
-fn dated_fault(fault: Fault, at: u64) -> Fault {
+fn dated_fault(fault: Fault, at: Timestamp) -> Fault {
     let time = http_date::format_utc_minutes(at);
     Fault { what: format!("{} (as of {time})", fault.what), ..fault }
 }

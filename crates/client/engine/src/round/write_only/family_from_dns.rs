@@ -49,7 +49,7 @@ pub(super) fn unknown_record(pass: &PushPass, push: &PendingPush) -> Option<Unkn
 
     // Another job may have just sent the saved address, which DNS does not show yet.
     let is_recent =
-        state.last_push(&key).is_some_and(|sent| sent.at.abs_diff(account.now()) < MAX_DNS_LAG);
+        state.last_push(&key).is_some_and(|sent| sent.at.distance(account.now()) < MAX_DNS_LAG);
     if other.is_in_request() && (is_updated || is_recent) {
         return None;
     }

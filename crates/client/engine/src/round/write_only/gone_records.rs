@@ -17,6 +17,7 @@ use crate::round::record::{RecordEvents, RoundRecord};
 use crate::round::write_only::account::{WriteOnlyAccount, other_family};
 use crate::round::write_only::other_family::DnsReplacement;
 use crate::round::write_only::pass::PushPass;
+use dynflare_core::Timestamp;
 use dynflare_core::record::{AccountRrSetKey, RrSet, RrSetKey};
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::saved_state::dns_finding::{DnsAnswers, DnsFinding};
@@ -203,7 +204,7 @@ fn saved_facts(
     key: &AccountRrSetKey,
     adapter: &dyn PushAdapter,
     state: &SavedState,
-    now: u64,
+    now: Timestamp,
 ) -> LookFacts {
     LookFacts {
         last_request: state.last_push(key).map(|push| push.at).max(state.last_written(key)),

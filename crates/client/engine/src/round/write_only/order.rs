@@ -8,6 +8,7 @@
 use crate::round::shared::write_permit::send_write;
 use crate::round::write_only::account::WriteOnlyAccount;
 use crate::round::write_only::pass::{FamilyInDns, PendingPush, PushPass, PushResult};
+use dynflare_core::Timestamp;
 use dynflare_core::fault::FaultClass;
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_provider::push::{PushUpdate, PushUpdateError};
@@ -16,7 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The position of the updates that share a request. `None` and `false` come first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Rank {
-    last_failure: Option<u64>,
+    last_failure: Option<Timestamp>,
     has_new_record: bool,
     has_only_new_records: bool,
     has_only_ipv6: bool,

@@ -8,6 +8,7 @@
 use crate::round::record::RoundRecord;
 use crate::round::write_only::account::WriteOnlyAccount;
 use crate::round::write_only::refusals::PausedRecords;
+use dynflare_core::Timestamp;
 use dynflare_core::failure::incident::FORGOTTEN_AFTER;
 use dynflare_core::failure::suspension::{Suspension, SuspensionScope};
 use dynflare_core::record::AccountRrSetKey;
@@ -29,7 +30,7 @@ pub(super) fn forget(account: WriteOnlyAccount) {
         let is_old = update
             .attempt
             .as_ref()
-            .is_some_and(|attempt| attempt.at.abs_diff(now) > FORGOTTEN_AFTER);
+            .is_some_and(|attempt| attempt.at.distance(now) > FORGOTTEN_AFTER);
         let still_applies =
             || !account.has_hostname(key) || account.has_same_settings(&update.suspension, name);
         key.account != account.name || (!is_old && still_applies())
@@ -120,7 +121,7 @@ fn narrow(
 /// The records that have got the refusal of a name or an account, and have no failure of their own.
 fn refused_records(
     scope: &SuspensionScope,
-    since: u64,
+    since: Timestamp,
     state: &SavedState,
 ) -> Vec<AccountRrSetKey> {
     let mut keys = Vec::new();
@@ -135,7 +136,7 @@ fn refused_records(
 }
 
 /// Whether a record has been sent since this time, and was not accepted.
-fn was_refused(key: &AccountRrSetKey, since: u64, state: &SavedState) -> bool {
+fn was_refused(key: &AccountRrSetKey, since: Timestamp, state: &SavedState) -> bool {
     state.last_push(key).is_some_and(|sent| {
         sent.at >= since && state.last_written(key).is_none_or(|written| written < sent.at)
     })

@@ -5,6 +5,7 @@ use crate::round::desired::target::RecordTarget;
 use crate::round::record::{RecordEvents, RoundRecord};
 use crate::round::write_only::account::{WriteOnlyAccount, other_family};
 use crate::round::write_only::other_family::{FamilyAddress, OtherFamily};
+use dynflare_core::Timestamp;
 use dynflare_core::failure::suspension::waits::{FailedAttempt, FailureKind};
 use dynflare_core::plan::{PlanEffect, PlanNote, PushStep};
 use dynflare_core::record::{AccountRrSetKey, RrSet, RrSetKey};
@@ -165,7 +166,7 @@ impl PendingPush<'_> {
     }
 
     /// This update as an attempt that has failed now.
-    pub(super) fn failed_attempt(&self, kind: FailureKind, now: u64) -> FailedAttempt {
+    pub(super) fn failed_attempt(&self, kind: FailureKind, now: Timestamp) -> FailedAttempt {
         let mut attempt = FailedAttempt::new(kind, &self.target.values, self.last_attempt(), now);
 
         // An interrupted run or an earlier version has not saved which values it has sent.

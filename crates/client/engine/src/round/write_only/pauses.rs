@@ -15,6 +15,7 @@
 //! `removed_records.rs` has the exceptions for records that the user has removed.
 
 use crate::round::write_only::pass::PushTarget;
+use dynflare_core::Timestamp;
 use dynflare_core::failure::suspension::waits::{
     FailedAttempt, FailureKind, WaitFacts, decide_wait,
 };
@@ -114,7 +115,7 @@ fn pauses_from_other_records(target: &PushTarget, state: &SavedState) -> Vec<Pau
 }
 
 /// The request of a final refusal. It needs no values, because it stops all of them.
-fn final_attempt(at: u64) -> FailedAttempt {
+fn final_attempt(at: Timestamp) -> FailedAttempt {
     FailedAttempt::new(FailureKind::Final, &[], None, at)
 }
 

@@ -50,8 +50,8 @@ fn note_other_failure(failed: &FailedPush, state: &mut SavedState) {
     if let Some(wait) = failed.error.requested_wait() {
         let scope = failed.scope();
         let context = failed.push.target.account.context;
-        let since = context.round.now + context.started.elapsed().as_secs();
-        let until = Some(since.saturating_add(wait.as_secs()));
+        let since = context.round.now.plus(context.started.elapsed().as_secs());
+        let until = Some(since.plus(wait.as_secs()));
         let reply = failed.saved_reply(scope.name.is_some());
         state.suspensions.put(scope, Suspension { since, until, ..reply });
 
@@ -176,7 +176,7 @@ impl FailedPush<'_> {
         let mut attempt = None;
         if kind != FailureKind::Final {
             let failed = self.push.failed_attempt(kind, now);
-            suspension.since = now.saturating_sub(failed.refused_for);
+            suspension.since = now.minus(failed.refused_for);
             suspension.until = failed.period().map(WaitPeriod::end);
             attempt = Some(failed);
         }

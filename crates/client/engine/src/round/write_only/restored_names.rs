@@ -86,7 +86,7 @@ fn note_presence(record: RoundRecord, event: &mut RecordEvent, answers: DnsAnswe
 
     record.state().failed_update(&key).is_some_and(|refusal| {
         refusal.was_missing
-            && refusal.suspension.since.abs_diff(record.now()) >= MIN_REPEAT_INTERVAL
+            && refusal.suspension.since.distance(record.now()) >= MIN_REPEAT_INTERVAL
     })
 }
 

@@ -1,6 +1,7 @@
 //! Tests the format of `memory.json`, version 1, with every field.
 
 use super::super::{StateFileParseError, parse, render};
+use dynflare_core::Timestamp;
 use dynflare_core::address::Family;
 use dynflare_core::desired::record_policy::Absence;
 use dynflare_core::failure::incident::{self, IncidentEntry};
@@ -30,18 +31,25 @@ fn full_entry() -> SavedRrSetState {
     SavedRrSetState {
         published: strings(&["192.0.2.1", "\"quoted\" \\ \u{fc} \u{1f600}\n"]),
         intended: strings(&["192.0.2.2", ""]),
-        written: Some(u64::MAX),
+        written: Some(Timestamp::MAX),
         changes: vec![
-            PastChange { at: 0, from: vec![], to: strings(&["192.0.2.1"]) },
-            PastChange { at: u64::MAX, from: strings(&["192.0.2.1", "192.0.2.2"]), to: vec![] },
+            PastChange { at: Timestamp::EPOCH, from: vec![], to: strings(&["192.0.2.1"]) },
+            PastChange {
+                at: Timestamp::MAX,
+                from: strings(&["192.0.2.1", "192.0.2.2"]),
+                to: vec![],
+            },
         ],
-        absence: Some(Absence { seen: 1_800_000_300, lasted: 300 }),
-        left_over: Some(Absence { seen: u64::MAX, lasted: 0 }),
+        absence: Some(Absence { seen: Timestamp::from_secs(1_800_000_300), lasted: 300 }),
+        left_over: Some(Absence { seen: Timestamp::MAX, lasted: 0 }),
         left_over_since: None,
-        sent: Some(LastPush { at: 1_800_000_005, outcome: PushCertainty::No }),
+        sent: Some(LastPush {
+            at: Timestamp::from_secs(1_800_000_005),
+            outcome: PushCertainty::No,
+        }),
         repeats: PushRepeats {
             is_due: true,
-            last: Some(1_800_000_004),
+            last: Some(Timestamp::from_secs(1_800_000_004)),
             without_effect: 2,
             is_never_listed: false,
         },
@@ -57,8 +65,8 @@ fn complete() -> SavedState {
     let mut saved_state = SavedState::default();
     saved_state.restore(place("home", "www.example.org", RecordType::A), full_entry());
     let answered = SavedRrSetState {
-        written: Some(0),
-        sent: Some(LastPush { at: 0, outcome: PushCertainty::Yes }),
+        written: Some(Timestamp::EPOCH),
+        sent: Some(LastPush { at: Timestamp::EPOCH, outcome: PushCertainty::Yes }),
         taken_by: Some(SettingsFingerprint { salt: 0, mark: [0; 3] }),
         ..SavedRrSetState::default()
     };
@@ -73,24 +81,24 @@ fn complete() -> SavedState {
         "fibre".to_owned(),
         Family::V4,
         UplinkObservation {
-            last: u64::MAX,
-            since: Some(1_800_000_000),
+            last: Timestamp::MAX,
+            since: Some(Timestamp::from_secs(1_800_000_000)),
             address: [192, 0, 2, 1].into(),
         },
     );
     saved_state.uplinks.restore(
         "fibre".to_owned(),
         Family::V6,
-        UplinkObservation { last: 0, since: None, address: v6 },
+        UplinkObservation { last: Timestamp::EPOCH, since: None, address: v6 },
     );
     saved_state.uplinks.note_selected("fibre,copper", Family::V4, "copper");
     saved_state.uplinks.note_selected("fibre,copper", Family::V6, "fibre");
 
     let breaker = SourceBreaker {
-        asked: Some(1_800_000_000),
-        answered: Some(0),
+        asked: Some(Timestamp::from_secs(1_800_000_000)),
+        answered: Some(Timestamp::EPOCH),
         failures: u32::MAX,
-        until: Some(u64::MAX),
+        until: Some(Timestamp::MAX),
         dissents: 7,
     };
     saved_state.breakers.restore("icanhazip".to_owned(), Family::V4, breaker);
@@ -101,8 +109,8 @@ fn complete() -> SavedState {
             class,
             what: format!("it is {class}"),
             said: (count % 2 == 0).then(|| "nohost".to_owned()),
-            since: 1_800_000_010,
-            until: (count % 3 == 0).then_some(u64::MAX),
+            since: Timestamp::from_secs(1_800_000_010),
+            until: (count % 3 == 0).then_some(Timestamp::MAX),
             salt: u64::MAX,
             mark: [count, 0, 255],
         };
@@ -123,8 +131,8 @@ fn complete() -> SavedState {
     ];
     for (word, is_known) in examples {
         let error = IncidentEntry {
-            since: 1_800_000_020,
-            last: 1_800_000_080,
+            since: Timestamp::from_secs(1_800_000_020),
+            last: Timestamp::from_secs(1_800_000_080),
             times: u32::MAX,
             known: is_known,
             cause: format!("told {word}"),
@@ -135,12 +143,18 @@ fn complete() -> SavedState {
             .put(place("home", &format!("{word}.example.org"), RecordType::A), error);
     }
 
-    saved_state.notices.put("everybody can read it".to_owned(), 1_800_000_000);
-    saved_state.notices.put(String::new(), u64::MAX);
+    saved_state
+        .notices
+        .put("everybody can read it".to_owned(), Timestamp::from_secs(1_800_000_000));
+    saved_state.notices.put(String::new(), Timestamp::MAX);
     let name = |name: &str| DomainName::parse(name).expect("a name");
     saved_state.zones.note(
         ZoneQuery::new("home", &name("www.example.org")),
-        KnownZone { zone: name("example.org"), id: "023e105f".to_owned(), found: 1_800_000_000 },
+        KnownZone {
+            zone: name("example.org"),
+            id: "023e105f".to_owned(),
+            found: Timestamp::from_secs(1_800_000_000),
+        },
     );
     saved_state
 }
@@ -178,7 +192,7 @@ fn an_empty_memory_is_read_and_written_as_before() {
 fn absent_values_are_read_in_every_form() {
     let json = include_str!("absent.json");
     let mut expected = SavedState::default();
-    let sent = Some(LastPush { at: 5, outcome: PushCertainty::Yes });
+    let sent = Some(LastPush { at: Timestamp::from_secs(5), outcome: PushCertainty::Yes });
     expected.restore(
         place("home", "null.example.org", RecordType::A),
         SavedRrSetState { sent, ..SavedRrSetState::default() },
@@ -187,15 +201,23 @@ fn absent_values_are_read_in_every_form() {
         .restore(place("home", "missing.example.org", RecordType::Txt), SavedRrSetState::default());
     let observation = |last, since, address| UplinkObservation { last, since, address };
     let (first, second) = ([192, 0, 2, 1].into(), [192, 0, 2, 2].into());
-    expected.uplinks.restore("without-last".to_owned(), Family::V4, observation(9, Some(9), first));
-    expected.uplinks.restore("without-times".to_owned(), Family::V4, observation(0, None, second));
+    expected.uplinks.restore(
+        "without-last".to_owned(),
+        Family::V4,
+        observation(Timestamp::from_secs(9), Some(Timestamp::from_secs(9)), first),
+    );
+    expected.uplinks.restore(
+        "without-times".to_owned(),
+        Family::V4,
+        observation(Timestamp::EPOCH, None, second),
+    );
     expected.breakers.restore("null".to_owned(), Family::V6, SourceBreaker::default());
     expected.breakers.restore("missing".to_owned(), Family::V4, SourceBreaker::default());
     let suspension = Suspension {
         class: FaultClass::Denied,
         what: "refused".to_owned(),
         said: None,
-        since: 1,
+        since: Timestamp::from_secs(1),
         until: None,
         salt: 2,
         mark: [3, 4, 5],
@@ -206,7 +228,12 @@ fn absent_values_are_read_in_every_form() {
     expected
         .suspensions
         .put(SuspensionScope { account: "missing".to_owned(), name: None }, suspension);
-    let error = IncidentEntry { since: 1, last: 3, times: 2, ..IncidentEntry::default() };
+    let error = IncidentEntry {
+        since: Timestamp::from_secs(1),
+        last: Timestamp::from_secs(3),
+        times: 2,
+        ..IncidentEntry::default()
+    };
     expected.incidents.put(place("home", "null.example.org", RecordType::A), error);
     assert_eq!(parse(json.as_bytes()).expect("a memory"), expected);
 }
@@ -220,7 +247,8 @@ fn a_repeated_place_is_read_once() {
         {"account": "home", "name": "WWW.Example.org.", "type": "a", "written": 2}
     ]}"#;
     let mut expected = SavedState::default();
-    let entry = SavedRrSetState { written: Some(2), ..SavedRrSetState::default() };
+    let entry =
+        SavedRrSetState { written: Some(Timestamp::from_secs(2)), ..SavedRrSetState::default() };
     expected.restore(place("home", "www.example.org", RecordType::A), entry);
     assert_eq!(parse(json.as_bytes()).expect("a memory"), expected);
 }

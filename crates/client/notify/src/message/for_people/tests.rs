@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::message::NotificationMessage;
+use dynflare_core::Timestamp;
 use dynflare_messages::clean::Cleaner;
 use dynflare_report::status::{
     AddressMismatch, DaemonStatus, EndedFailure, FailureImpact, RecordState, RecordStatus,
@@ -16,7 +17,11 @@ fn record(name: &str, rtype: &str) -> RecordIdentity {
 
 /// The same event for each hostname.
 fn events(rtype: &str, details: &HistoryEventDetails) -> Vec<HistoryEvent> {
-    NAMES.map(|name| HistoryEvent::new(120, record(name, rtype), details.clone())).into()
+    NAMES
+        .map(|name| {
+            HistoryEvent::new(Timestamp::from_secs(120), record(name, rtype), details.clone())
+        })
+        .into()
 }
 
 fn changed(rtype: &str, from: &str, to: &str) -> Vec<HistoryEvent> {
@@ -27,14 +32,26 @@ fn changed(rtype: &str, from: &str, to: &str) -> Vec<HistoryEvent> {
 }
 
 fn recovered() -> Vec<HistoryEvent> {
-    events("A", &HistoryEventDetails::Recovered { since: 0, skipped: false, left_alone: false })
+    events(
+        "A",
+        &HistoryEventDetails::Recovered {
+            since: Timestamp::EPOCH,
+            skipped: false,
+            left_alone: false,
+        },
+    )
 }
 
 fn failing(rtype: &str, hint: &str) -> Vec<HistoryEvent> {
     let hint = Some(hint.to_owned());
     events(
         rtype,
-        &HistoryEventDetails::Failing { times: 3, since: 0, cause: "it is down".into(), hint },
+        &HistoryEventDetails::Failing {
+            times: 3,
+            since: Timestamp::EPOCH,
+            cause: "it is down".into(),
+            hint,
+        },
     )
 }
 
@@ -255,7 +272,8 @@ fn outdated_alarms() -> Vec<HistoryEvent> {
 
     let mut alarms = failing("A", "log in");
     for alarm in &mut alarms {
-        alarm.impact = Some(FailureImpact::WrongAddress { since: 0, or_earlier: true });
+        alarm.impact =
+            Some(FailureImpact::WrongAddress { since: Timestamp::EPOCH, or_earlier: true });
         alarm.outdated = Some(mismatch.clone());
     }
     alarms

@@ -196,6 +196,7 @@ fn update_request(new: &NewRecord<'_>, item: &ApiRecord) -> ApiRequest {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use dynflare_core::Timestamp;
     use dynflare_net::http::HttpResponse;
     use dynflare_net::http::header::HeaderMap;
 
@@ -208,7 +209,7 @@ mod tests {
 
             (
                 refusal(&response).map(|refusal| refusal.class),
-                (ROW.api.rate_limit_delay)(&response, 0),
+                (ROW.api.rate_limit_delay)(&response, Timestamp::EPOCH),
             )
         };
         let hour = Some(Duration::from_secs(3600));

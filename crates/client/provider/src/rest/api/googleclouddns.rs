@@ -133,8 +133,8 @@ fn login_request(account: &ProviderAccount, signing: &SigningContext<'_>) -> Opt
     let file = key_file(account, "service_account");
     let key = rsa::parse_private_key(file.optional_text("/private_key")?)?;
     let claims = json!({
-        "iss": file["client_email"], "scope": SCOPE, "aud": AUDIENCE, "iat": signing.now,
-        "exp": signing.now + TOKEN_LIFETIME,
+        "iss": file["client_email"], "scope": SCOPE, "aud": AUDIENCE, "iat": signing.now.as_secs(),
+        "exp": signing.now.plus(TOKEN_LIFETIME).as_secs(),
     });
     let header = json!({ "typ": "JWT", "kid": file["private_key_id"] });
     let token = rsa::jwt(&key, rsa::RsaScheme::Pkcs1Sha256, header, &claims);

@@ -10,6 +10,7 @@
 
 use crate::rest::prelude::*;
 use crate::rest::sign::totp;
+use dynflare_core::Timestamp;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "inwx",
@@ -44,7 +45,9 @@ pub(super) const ROW: RestProvider = RestProvider {
     api: RestApi {
         credential_error: |account| {
             let key = account.find_value("totp_secret")?;
-            totp::code(key, 0).is_none().then_some("`totp_secret` is not valid Base32")
+            totp::code(key, Timestamp::EPOCH)
+                .is_none()
+                .then_some("`totp_secret` is not valid Base32")
         },
         auth: ApiAuth::SessionHeader("cookie"),
         login: Some(ApiLogin {

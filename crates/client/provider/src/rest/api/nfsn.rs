@@ -8,6 +8,7 @@
 use crate::rest::prelude::*;
 use crate::rest::sign::body_bytes;
 use crate::rest::sign::hmac_sha1::sha1_hex;
+use dynflare_core::Timestamp;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "nfsn",
@@ -70,10 +71,11 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
 /// The value of the header `X-NFSN-Authentication`. `salt` consists of 16 random letters or digits.
 fn signature(
     (login, key): (&str, &str),
-    now: u64,
+    now: Timestamp,
     salt: &str,
     (uri, body): (&str, &[u8]),
 ) -> String {
+    let now = now.as_secs();
     let hash = sha1_hex(format!("{login};{now};{salt};{key};{uri};{}", sha1_hex(body)));
     format!("{login};{now};{salt};{hash}")
 }
@@ -86,7 +88,7 @@ fn call(action: &str, query: &RecordQuery<'_>) -> ApiRequest {
 fn sign(request: &mut ApiRequest, signing: &SigningContext<'_>, credentials: (&str, &str)) {
     let body = body_bytes(request);
     let uri = format!("{}{}", signing.base.prefix(), request.target());
-    let salt = format!("{:016x}", getrandom::u64().unwrap_or(signing.now));
+    let salt = format!("{:016x}", getrandom::u64().unwrap_or(signing.now.as_secs()));
 
     request
         .header("x-nfsn-authentication", signature(credentials, signing.now, &salt, (&uri, &body)));
@@ -95,6 +97,7 @@ fn sign(request: &mut ApiRequest, signing: &SigningContext<'_>, credentials: (&s
 #[cfg(test)]
 mod tests {
     use super::signature;
+    use dynflare_core::Timestamp;
 
     #[test]
     fn matches_the_example_in_the_documentation() {
@@ -102,7 +105,7 @@ mod tests {
         assert_eq!(
             signature(
                 credentials,
-                1_012_121_212,
+                Timestamp::from_secs(1_012_121_212),
                 "dkwo28Sile4jdXkw",
                 ("/site/example/getInfo", b"")
             ),

@@ -99,7 +99,7 @@ fn authorize(account: &ProviderAccount, request: &mut ApiRequest, signing: &Sign
     let (secret, consumer) = (account.value("application_secret"), account.value("consumer_key"));
     let body = body_bytes(request);
     let body = String::from_utf8_lossy(&body);
-    let (method, now) = (&request.method, signing.now);
+    let (method, now) = (&request.method, signing.now.as_secs());
     let text =
         format!("{secret}+{consumer}+{method}+{}{}+{body}+{now}", signing.base, request.target());
     request.header("x-ovh-application", account.value("application_key"));

@@ -109,8 +109,8 @@ fn login_request(account: &ProviderAccount, signing: &SigningContext<'_>) -> Opt
     let of = file.get("credentials")?;
     let key = rsa::parse_private_key(of.optional_text("/privateKey")?)?;
     let claims = json!({
-        "iss": of["iss"], "sub": of["sub"], "aud": of["aud"], "jti": nonce(), "iat": signing.now,
-        "exp": signing.now + TOKEN_LIFETIME,
+        "iss": of["iss"], "sub": of["sub"], "aud": of["aud"], "jti": nonce(),
+        "iat": signing.now.as_secs(), "exp": signing.now.plus(TOKEN_LIFETIME).as_secs(),
     });
     let header = json!({ "typ": "JWT", "kid": of["kid"] });
     let token = rsa::jwt(&key, rsa::RsaScheme::Pkcs1Sha512, header, &claims);

@@ -58,8 +58,10 @@ fn record(new: &NewRecord<'_>) -> Value {
 
 fn authorize(account: &ProviderAccount, request: &mut ApiRequest, signing: &SigningContext<'_>) {
     let path = format!("{}{}", signing.base.prefix(), request.path);
-    let signature =
-        in_hex(account.value("secret"), &format!("{} {path} {}", request.method, signing.now));
+    let signature = in_hex(
+        account.value("secret"),
+        &format!("{} {path} {}", request.method, signing.now.as_secs()),
+    );
     request.header("accept-language", "en_us");
     request.header("date", format_time(signing.now, "%Y-%m-%dT%H:%M:%SZ"));
     request.basic(account.value("api_key"), &signature);

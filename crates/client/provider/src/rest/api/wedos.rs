@@ -9,7 +9,7 @@
 
 use crate::rest::prelude::*;
 use crate::rest::sign::hmac_sha1::sha1_hex;
-use jiff::Timestamp;
+use dynflare_core::Timestamp;
 use jiff::tz::TimeZone;
 
 const INFO: ProviderInfo = ProviderInfo {
@@ -90,10 +90,11 @@ fn command(command: &str, data: &Value) -> ApiRequest {
 
 /// The hour in Czechia. Summer time follows Directive 2000/84/EC, because small systems often have
 /// no time zone database.
-fn hour(now: u64) -> i8 {
+fn hour(now: Timestamp) -> i8 {
     let zone = TimeZone::posix("CET-1CEST,M3.5.0,M10.5.0/3").expect("invariant: a POSIX time zone");
-    let now = i64::try_from(now).ok().and_then(|now| Timestamp::from_second(now).ok());
-    zone.to_datetime(now.unwrap_or(Timestamp::MAX)).hour()
+    let now =
+        i64::try_from(now.as_secs()).ok().and_then(|now| jiff::Timestamp::from_second(now).ok());
+    zone.to_datetime(now.unwrap_or(jiff::Timestamp::MAX)).hour()
 }
 
 fn authorize(
@@ -129,6 +130,7 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
 #[cfg(test)]
 mod tests {
     use super::{hour, sha1_hex};
+    use dynflare_core::Timestamp;
 
     #[test]
     fn the_hour_follows_daylight_saving_time_in_czechia() {
@@ -140,7 +142,7 @@ mod tests {
             (1_735_689_599, 0),  // 2024-12-31 23:59:59 UTC
             (1_780_000_000, 22), // 2026-05-28 20:26:40 UTC
         ] {
-            assert_eq!(hour(now), expected, "{now}");
+            assert_eq!(hour(Timestamp::from_secs(now)), expected, "{now}");
         }
         // The one-block example of FIPS 180.
         assert_eq!(sha1_hex("abc"), "a9993e364706816aba3e25717850c26c9cd0d89d");

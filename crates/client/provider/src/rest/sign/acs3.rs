@@ -33,6 +33,7 @@ pub(in crate::rest) fn sign(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use dynflare_core::Timestamp;
     use dynflare_net::BaseUrl;
     use dynflare_net::http::Method;
 
@@ -44,7 +45,8 @@ mod tests {
             .query("RegionId", "cn-shanghai");
         request.header("x-acs-action", "RunInstances");
         request.header("x-acs-version", "2014-05-26");
-        let signing = SigningContext { now: 1_698_315_752, base: &base, session: None };
+        let signing =
+            SigningContext { now: Timestamp::from_secs(1_698_315_752), base: &base, session: None };
         let key = ("YourAccessKeyId", "YourAccessKeySecret");
         sign(&mut request, &signing, key, "3156853299f313e23d1673dc12e1703d");
         let (_, header) = request.headers.last().expect("a header");

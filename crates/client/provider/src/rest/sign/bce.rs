@@ -41,6 +41,7 @@ pub(in crate::rest) fn sign(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use dynflare_core::Timestamp;
     use dynflare_net::BaseUrl;
     use dynflare_net::http::Method;
 
@@ -57,7 +58,8 @@ mod tests {
         ] {
             request.header(name, value);
         }
-        let signing = SigningContext { now: 1_430_123_029, base: &base, session: None };
+        let signing =
+            SigningContext { now: Timestamp::from_secs(1_430_123_029), base: &base, session: None };
         let (id, secret) = ("a".repeat(32), "b".repeat(32));
         sign(&mut request, &signing, (&id, &secret));
         let (_, header) = request.headers.last().expect("a header");

@@ -59,6 +59,7 @@ fn text_to_sign(request: &mut ApiRequest, signing: &SigningContext<'_>) -> Strin
 #[cfg(test)]
 mod tests {
     use super::*;
+    use dynflare_core::Timestamp;
     use dynflare_net::BaseUrl;
     use serde_json::json;
 
@@ -67,7 +68,8 @@ mod tests {
     #[test]
     fn matches_the_texts_in_the_documentation() {
         let base: BaseUrl = "https://iaas.us-phoenix-1.oraclecloud.com".parse().expect("a base");
-        let signing = SigningContext { now: 1_388_957_500, base: &base, session: None };
+        let signing =
+            SigningContext { now: Timestamp::from_secs(1_388_957_500), base: &base, session: None };
         let mut request =
             ApiRequest::get("/20160918/instances").query("displayName", "TeamXInstances");
         assert_eq!(

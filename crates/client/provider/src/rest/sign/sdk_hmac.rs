@@ -28,6 +28,7 @@ pub(in crate::rest) fn sign(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use dynflare_core::Timestamp;
     use dynflare_net::BaseUrl;
 
     #[test]
@@ -37,7 +38,8 @@ mod tests {
             .query("limit", 2)
             .query("marker", "13551d6b-755d-4757-b956-536f674975c0");
         request.header("content-type", "application/json");
-        let signing = SigningContext { now: 1_573_789_015, base: &base, session: None };
+        let signing =
+            SigningContext { now: Timestamp::from_secs(1_573_789_015), base: &base, session: None };
         sign(
             &mut request,
             &signing,

@@ -41,12 +41,13 @@ pub(in crate::rest) fn sign(
 mod tests {
     use super::*;
     use crate::rest::request::RequestBody;
+    use dynflare_core::Timestamp;
     use dynflare_net::BaseUrl;
     use dynflare_net::http::Method;
     use dynflare_net::secret::Secret;
 
     /// 2015-08-30 12:36:00 UTC, as in the published test suite.
-    const TIME: u64 = 1_440_938_160;
+    const TIME: Timestamp = Timestamp::from_secs(1_440_938_160);
 
     fn signature(mut request: ApiRequest, token: Option<&str>) -> String {
         let base: BaseUrl = "https://example.amazonaws.com".parse().expect("a base");

@@ -26,11 +26,11 @@ pub(in crate::rest) fn sign(
         canonical_request(&signed, &request.path, signing.base);
 
     let scope = format!("{date}/{service}/tc3_request");
-    let text = format!("TC3-HMAC-SHA256\n{}\n{scope}\n{digest}", signing.now);
+    let text = format!("TC3-HMAC-SHA256\n{}\n{scope}\n{digest}", signing.now.as_secs());
     let signature = scoped_signature(&format!("TC3{secret}"), &scope, &text);
 
     request.header("content-type", JSON);
-    request.header("x-tc-timestamp", signing.now.to_string());
+    request.header("x-tc-timestamp", signing.now.as_secs().to_string());
     let header = format!(
         "TC3-HMAC-SHA256 Credential={id}/{scope}, SignedHeaders={headers}, Signature={signature}"
     );
@@ -41,6 +41,7 @@ pub(in crate::rest) fn sign(
 mod tests {
     use super::*;
     use crate::rest::request::RequestBody;
+    use dynflare_core::Timestamp;
     use dynflare_net::BaseUrl;
     use dynflare_net::http::Method;
 
@@ -52,7 +53,8 @@ mod tests {
         let mut request = ApiRequest::new(Method::POST, "/")
             .body(RequestBody::Text("application/json", body.to_owned()));
         request.header("x-tc-action", "DescribeInstances");
-        let signing = SigningContext { now: 1_551_113_065, base: &base, session: None };
+        let signing =
+            SigningContext { now: Timestamp::from_secs(1_551_113_065), base: &base, session: None };
         // The signature in the documentation was computed with these asterisks.
         let stars = "*".repeat(32);
         sign(&mut request, &signing, (&format!("AKID{stars}"), &stars), "cvm");

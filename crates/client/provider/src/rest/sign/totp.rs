@@ -1,20 +1,21 @@
 //! Time-based one-time passwords (RFC 6238) with six digits and SHA-1, each valid for 30 seconds.
 
+use dynflare_core::Timestamp;
 use ring::hmac;
 
 /// How long a password is valid, in seconds.
 const PERIOD: u64 = 30;
 
 /// The number of seconds until the next password.
-pub(in crate::rest) fn seconds_left(now: u64) -> u64 {
-    PERIOD - now % PERIOD
+pub(in crate::rest) fn seconds_left(now: Timestamp) -> u64 {
+    PERIOD - now.as_secs() % PERIOD
 }
 
 /// The password at this time; `None` if the key is not valid Base32 (RFC 4648 §6).
-pub(in crate::rest) fn code(key: &str, now: u64) -> Option<String> {
+pub(in crate::rest) fn code(key: &str, now: Timestamp) -> Option<String> {
     let key = decode_base32(key)?;
     let key = hmac::Key::new(hmac::HMAC_SHA1_FOR_LEGACY_USE_ONLY, &key);
-    let tag = hmac::sign(&key, &(now / PERIOD).to_be_bytes());
+    let tag = hmac::sign(&key, &(now.as_secs() / PERIOD).to_be_bytes());
     let tag = tag.as_ref();
 
     // The last four bits are the offset of the number (RFC 4226 §5.3).
@@ -47,6 +48,7 @@ fn decode_base32(text: &str) -> Option<Vec<u8>> {
 #[cfg(test)]
 mod tests {
     use super::code;
+    use dynflare_core::Timestamp;
 
     #[test]
     fn matches_the_codes_in_rfc_6238() {
@@ -60,9 +62,9 @@ mod tests {
             (2_000_000_000, "279037"),
             (20_000_000_000, "353130"),
         ] {
-            assert_eq!(code(key, now).as_deref(), Some(expected));
+            assert_eq!(code(key, Timestamp::from_secs(now)).as_deref(), Some(expected));
         }
-        assert_eq!(code("no base32!", 0), None);
-        assert_eq!(code("", 0), None);
+        assert_eq!(code("no base32!", Timestamp::EPOCH), None);
+        assert_eq!(code("", Timestamp::EPOCH), None);
     }
 }

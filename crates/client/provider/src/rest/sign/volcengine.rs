@@ -37,6 +37,7 @@ pub(in crate::rest) fn sign(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use dynflare_core::Timestamp;
     use dynflare_net::BaseUrl;
     use dynflare_net::http::Method;
 
@@ -48,7 +49,8 @@ mod tests {
         let mut request = ApiRequest::new(Method::GET, "/")
             .query("Version", "2018-08-01")
             .query("Action", "ListZones");
-        let signing = SigningContext { now: 1_780_000_000, base: &base, session: None };
+        let signing =
+            SigningContext { now: Timestamp::from_secs(1_780_000_000), base: &base, session: None };
         sign(&mut request, &signing, ("AKLTexample", "secret"));
         let (_, header) = request.headers.last().expect("a header");
         assert_eq!(

@@ -1,6 +1,7 @@
 //! Tests the format of a line in the history, with every kind of event.
 
 use super::*;
+use dynflare_core::Timestamp;
 
 fn record() -> RecordIdentity {
     RecordIdentity { account: "home".into(), name: "*.example.org".into(), rtype: "AAAA".into() }
@@ -26,29 +27,44 @@ fn complete() -> Vec<HistoryEvent> {
         HistoryEvent {
             ballots,
             ..record_event(
-                0,
+                Timestamp::EPOCH,
                 HistoryEventDetails::Changed {
                     from: Some(vec!["2001:db8::1".into()]),
                     to: vec!["2001:db8::2".into(), "::".into()],
                 },
             )
         },
-        record_event(1, HistoryEventDetails::Changed { from: Some(vec![]), to: vec![] }),
         record_event(
-            2,
+            Timestamp::from_secs(1),
+            HistoryEventDetails::Changed { from: Some(vec![]), to: vec![] },
+        ),
+        record_event(
+            Timestamp::from_secs(2),
             HistoryEventDetails::Changed { from: None, to: vec!["2001:db8::1".into()] },
         ),
         record_event(
-            3,
-            HistoryEventDetails::Failing { times: u32::MAX, since: 1, cause: cause(), hint: None },
+            Timestamp::from_secs(3),
+            HistoryEventDetails::Failing {
+                times: u32::MAX,
+                since: Timestamp::from_secs(1),
+                cause: cause(),
+                hint: None,
+            },
         ),
-        record_event(4, HistoryEventDetails::Refused { cause: cause(), hint: None }),
         record_event(
-            5,
-            HistoryEventDetails::Recovered { since: 0, skipped: false, left_alone: false },
+            Timestamp::from_secs(4),
+            HistoryEventDetails::Refused { cause: cause(), hint: None },
         ),
-        program_event(6, HistoryEventDetails::Config { cause: cause() }),
-        program_event(u64::MAX, HistoryEventDetails::ConfigRight),
+        record_event(
+            Timestamp::from_secs(5),
+            HistoryEventDetails::Recovered {
+                since: Timestamp::EPOCH,
+                skipped: false,
+                left_alone: false,
+            },
+        ),
+        program_event(Timestamp::from_secs(6), HistoryEventDetails::Config { cause: cause() }),
+        program_event(Timestamp::MAX, HistoryEventDetails::ConfigRight),
     ]
 }
 

@@ -2,12 +2,13 @@
 
 use super::*;
 use crate::status::RecordState;
+use dynflare_core::Timestamp;
 use dynflare_core::saved_state::dns_finding::{DnsDifference, DnsFinding};
 use dynflare_messages::record::RecordIdentity;
 
 const RIGHT: FailureImpact = FailureImpact::RightAddress;
 
-fn wrong(since: u64) -> FailureImpact {
+fn wrong(since: Timestamp) -> FailureImpact {
     FailureImpact::WrongAddress { since, or_earlier: false }
 }
 
@@ -26,7 +27,10 @@ fn failing(name: &str, rtype: &str, impact: impl Into<Option<FailureImpact>>) ->
 
 fn sentences(records: Vec<RecordStatus>) -> Vec<String> {
     let status = DaemonStatus { records, ..DaemonStatus::default() };
-    ImpactGroup::all(&status).iter().map(|group| group.sentence(1_000)).collect()
+    ImpactGroup::all(&status)
+        .iter()
+        .map(|group| group.sentence(Timestamp::from_secs(1_000)))
+        .collect()
 }
 
 #[test]
@@ -35,7 +39,7 @@ fn each_hostname_counts_with_its_worst_record_and_the_worst_come_first() {
         failing("a", "A", RIGHT),
         failing("b", "A", None),
         failing("c", "A", RIGHT),
-        failing("c", "AAAA", wrong(400)),
+        failing("c", "AAAA", wrong(Timestamp::from_secs(400))),
         failing("d", "TXT", None),
     ];
 
@@ -52,7 +56,10 @@ fn each_hostname_counts_with_its_worst_record_and_the_worst_come_first() {
 #[test]
 fn the_duration_of_several_hostnames_is_true_for_each() {
     for (earliest, duration) in [(399, "for 10 minutes"), (100, "for at least 10 minutes")] {
-        let records = vec![failing("a", "A", wrong(400)), failing("b", "A", wrong(earliest))];
+        let records = vec![
+            failing("a", "A", wrong(Timestamp::from_secs(400))),
+            failing("b", "A", wrong(Timestamp::from_secs(earliest))),
+        ];
         let expected =
             format!("2 hostnames should have new A, but last had old A (outdated {duration})");
         assert_eq!(sentences(records), [expected]);
@@ -61,7 +68,8 @@ fn the_duration_of_several_hostnames_is_true_for_each() {
 
 #[test]
 fn an_address_that_was_just_found_to_be_wrong_has_no_duration() {
-    let found = FailureImpact::WrongAddress { since: 1_000, or_earlier: true };
+    let found =
+        FailureImpact::WrongAddress { since: Timestamp::from_secs(1_000), or_earlier: true };
 
     assert_eq!(
         sentences(vec![failing("a", "A", found)]),
@@ -70,19 +78,26 @@ fn an_address_that_was_just_found_to_be_wrong_has_no_duration() {
 
     let record = failing("a", "A", found);
     let group = ImpactGroup::of_hostname(&[&record], IpVersions::OnlyIpv4).expect("it fails");
-    assert_eq!(group.label(1_059), "IP address not published");
-    assert_eq!(group.label(1_060), "IP address not published for at least 60 seconds");
+    assert_eq!(group.label(Timestamp::from_secs(1_059)), "IP address not published");
+    assert_eq!(
+        group.label(Timestamp::from_secs(1_060)),
+        "IP address not published for at least 60 seconds"
+    );
 }
 
 #[test]
 fn only_the_addresses_of_the_affected_ip_versions_are_named() {
-    let both = vec![failing("a", "A", wrong(1_000)), failing("a", "AAAA", wrong(1_000))];
+    let both = vec![
+        failing("a", "A", wrong(Timestamp::from_secs(1_000))),
+        failing("a", "AAAA", wrong(Timestamp::from_secs(1_000))),
+    ];
     assert_eq!(
         sentences(both),
         ["a.example.org should have new A and new AAAA, but last had old A and old AAAA"]
     );
 
-    let ipv4 = vec![failing("a", "A", wrong(1_000)), failing("a", "AAAA", RIGHT)];
+    let ipv4 =
+        vec![failing("a", "A", wrong(Timestamp::from_secs(1_000))), failing("a", "AAAA", RIGHT)];
     assert_eq!(sentences(ipv4), ["a.example.org should have new A, but last had old A"]);
 }
 
@@ -90,7 +105,7 @@ fn only_the_addresses_of_the_affected_ip_versions_are_named() {
 fn hostnames_that_need_different_addresses_are_named_with_their_own() {
     let host = |number: u8| RecordStatus {
         desired: vec![format!("::{number}")],
-        ..failing(&format!("h{number}"), "AAAA", wrong(1_000))
+        ..failing(&format!("h{number}"), "AAAA", wrong(Timestamp::from_secs(1_000)))
     };
 
     assert_eq!(
@@ -104,7 +119,10 @@ fn hostnames_that_need_different_addresses_are_named_with_their_own() {
 
 #[test]
 fn an_outdated_record_without_a_saved_address_is_still_called_outdated() {
-    let record = RecordStatus { desired: Vec::new(), ..failing("a", "A", wrong(1_000)) };
+    let record = RecordStatus {
+        desired: Vec::new(),
+        ..failing("a", "A", wrong(Timestamp::from_secs(1_000)))
+    };
     assert_eq!(
         sentences(vec![record]),
         ["a.example.org should have another IP address than it last had"]
@@ -130,7 +148,11 @@ fn broken_ipv6_without_an_aaaa_record_leaves_no_doubt() {
 
 #[test]
 fn the_right_address_at_the_provider_is_not_enough() {
-    let difference = DnsDifference { values: Vec::new(), since: 400, is_sent_again: false };
+    let difference = DnsDifference {
+        values: Vec::new(),
+        since: Timestamp::from_secs(400),
+        is_sent_again: false,
+    };
     let dns = Some(DnsFinding::Differs(difference));
     let not_in_dns = sentences(vec![RecordStatus { dns, ..failing("a", "A", RIGHT) }]);
     assert_eq!(

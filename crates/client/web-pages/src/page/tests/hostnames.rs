@@ -54,7 +54,12 @@ fn many_hostnames_are_one_table_grouped_by_domain_with_the_problems_first() {
 #[test]
 fn only_the_page_of_a_proxied_hostname_says_when_it_was_verified() {
     let dns = Some(DnsObstacle::Proxy.into());
-    let proxied = RecordStatus { proxied: true, dns, read: Some(10), ..up_to_date("a") };
+    let proxied = RecordStatus {
+        proxied: true,
+        dns,
+        read: Some(Timestamp::from_secs(10)),
+        ..up_to_date("a")
+    };
     let status = checked(vec![proxied]);
 
     assert!(!shown(&status, &[]).contains("Last verified"));
@@ -74,7 +79,10 @@ fn as_ipv6(mut record: RecordStatus) -> RecordStatus {
 #[test]
 fn the_headline_and_the_rows_tell_a_harmless_failure_from_an_outdated_address() {
     let right = with_impact("a", FailureImpact::RightAddress);
-    let wrong = with_impact("b", FailureImpact::WrongAddress { since: 30, or_earlier: false });
+    let wrong = with_impact(
+        "b",
+        FailureImpact::WrongAddress { since: Timestamp::from_secs(30), or_earlier: false },
+    );
 
     for (records, expected_headline, is_harmless, texts) in [
         (

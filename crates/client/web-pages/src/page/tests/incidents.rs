@@ -1,23 +1,24 @@
 //! Tests of the history with the alarms of earlier versions, which have saved no problems.
 
 use super::*;
+use dynflare_core::Timestamp;
 
-fn alarm(name: &str, since: u64, cause: &str) -> HistoryEvent {
+fn alarm(name: &str, since: Timestamp, cause: &str) -> HistoryEvent {
     let details = HistoryEventDetails::Failing { times: 3, since, cause: cause.into(), hint: None };
-    HistoryEvent::new(since + 60, subject(name), details)
+    HistoryEvent::new(since.plus(60), subject(name), details)
 }
 
-fn refusal(name: &str, at: u64, cause: &str) -> HistoryEvent {
+fn refusal(name: &str, at: Timestamp, cause: &str) -> HistoryEvent {
     let details = HistoryEventDetails::Refused { cause: cause.into(), hint: None };
     HistoryEvent::new(at, subject(name), details)
 }
 
-fn recovery(name: &str, since: u64, at: u64) -> HistoryEvent {
+fn recovery(name: &str, since: Timestamp, at: Timestamp) -> HistoryEvent {
     let details = HistoryEventDetails::Recovered { since, skipped: false, left_alone: false };
     HistoryEvent::new(at, subject(name), details)
 }
 
-fn change(name: &str, at: u64, to: &str) -> HistoryEvent {
+fn change(name: &str, at: Timestamp, to: &str) -> HistoryEvent {
     let details = HistoryEventDetails::Changed { from: None, to: vec![to.into()] };
     HistoryEvent::new(at, subject(name), details)
 }
@@ -35,14 +36,14 @@ fn entries(record: RecordStatus, events: &[HistoryEvent]) -> Vec<String> {
 #[test]
 fn an_outage_with_a_new_address_is_one_problem_and_one_address() {
     let events = [
-        alarm("a", 100, "it is down"),
-        alarm("b", 105, "it is down"),
-        change("a", 230, "203.0.113.7"),
-        change("b", 230, "203.0.113.7"),
-        recovery("a", 100, 230),
-        recovery("b", 105, 230),
-        alarm("a", 300, "it is locked"),
-        recovery("a", 300, 900),
+        alarm("a", Timestamp::from_secs(100), "it is down"),
+        alarm("b", Timestamp::from_secs(105), "it is down"),
+        change("a", Timestamp::from_secs(230), "203.0.113.7"),
+        change("b", Timestamp::from_secs(230), "203.0.113.7"),
+        recovery("a", Timestamp::from_secs(100), Timestamp::from_secs(230)),
+        recovery("b", Timestamp::from_secs(105), Timestamp::from_secs(230)),
+        alarm("a", Timestamp::from_secs(300), "it is locked"),
+        recovery("a", Timestamp::from_secs(300), Timestamp::from_secs(900)),
     ];
 
     assert_eq!(
@@ -58,12 +59,12 @@ fn an_outage_with_a_new_address_is_one_problem_and_one_address() {
 #[test]
 fn a_further_alarm_adds_its_cause_and_no_entry() {
     let events = [
-        alarm("a", 0, "the line is down"),
-        alarm("b", 0, "the line is down"),
-        refusal("a", 1200, "the token was rejected"),
-        refusal("b", 1201, "the token was rejected"),
-        recovery("a", 0, 30_000),
-        recovery("b", 0, 30_000),
+        alarm("a", Timestamp::EPOCH, "the line is down"),
+        alarm("b", Timestamp::EPOCH, "the line is down"),
+        refusal("a", Timestamp::from_secs(1200), "the token was rejected"),
+        refusal("b", Timestamp::from_secs(1201), "the token was rejected"),
+        recovery("a", Timestamp::EPOCH, Timestamp::from_secs(30_000)),
+        recovery("b", Timestamp::EPOCH, Timestamp::from_secs(30_000)),
     ];
 
     assert_eq!(
@@ -74,7 +75,10 @@ fn a_further_alarm_adds_its_cause_and_no_entry() {
 
 #[test]
 fn a_refusal_is_an_incident_that_starts_when_its_recovery_says() {
-    let events = [refusal("a", 20, "it is an alias"), recovery("a", 10, 610)];
+    let events = [
+        refusal("a", Timestamp::from_secs(20), "it is an alias"),
+        recovery("a", Timestamp::from_secs(10), Timestamp::from_secs(610)),
+    ];
 
     assert_eq!(
         entries(up_to_date("a"), &events),
@@ -85,7 +89,7 @@ fn a_refusal_is_an_incident_that_starts_when_its_recovery_says() {
 #[test]
 fn an_alarm_without_an_end_has_no_duration() {
     assert_eq!(
-        entries(up_to_date("a"), &[alarm("a", 10, "it is down")]),
+        entries(up_to_date("a"), &[alarm("a", Timestamp::from_secs(10), "it is down")]),
         ["Updates failed. It is down. a.example.org"]
     );
 }
@@ -94,9 +98,9 @@ fn an_alarm_without_an_end_has_no_duration() {
 fn a_recovery_without_an_alarm_ends_a_warning() {
     let warning = HistoryEventDetails::warning("DNS differs".into(), None);
     let events = [
-        alarm("a", 0, "it is down"),
-        HistoryEvent::new(400, subject("a"), warning),
-        recovery("a", 300, 900),
+        alarm("a", Timestamp::EPOCH, "it is down"),
+        HistoryEvent::new(Timestamp::from_secs(400), subject("a"), warning),
+        recovery("a", Timestamp::from_secs(300), Timestamp::from_secs(900)),
     ];
 
     assert_eq!(
@@ -116,7 +120,9 @@ fn the_first_change_of_existing_records_is_one_entry() {
     ] {
         let from = from.map(|address| vec![address.to_owned()]);
         let details = HistoryEventDetails::Changed { from, to: vec!["203.0.113.7".into()] };
-        let events = ["a", "b"].map(|name| HistoryEvent::new(40, subject(name), details.clone()));
+        let events = ["a", "b"].map(|name| {
+            HistoryEvent::new(Timestamp::from_secs(40), subject(name), details.clone())
+        });
 
         assert_eq!(entries(up_to_date("a"), &events), [expected]);
     }
@@ -129,7 +135,7 @@ fn only_the_reply_of_a_server_is_folded_away() {
         ("it is locked (\"go away\")", "It is locked.<details>"),
         ("it is locked (HTTP 403)", "It is locked (HTTP 403).</div>"),
     ] {
-        let events = [alarm("a", 0, cause)];
+        let events = [alarm("a", Timestamp::EPOCH, cause)];
         let page = shown_to(PageViewer::Reader, &checked(Vec::new()), &events, history_page);
         assert!(page.contains(visible), "{page}");
     }
@@ -138,10 +144,10 @@ fn only_the_reply_of_a_server_is_folded_away() {
 #[test]
 fn unrelated_failures_stay_apart_although_they_overlap() {
     let events = [
-        alarm("a", 0, "it is locked"),
-        alarm("b", 1200, "it is down"),
-        recovery("b", 1200, 1800),
-        recovery("a", 0, 30_000),
+        alarm("a", Timestamp::EPOCH, "it is locked"),
+        alarm("b", Timestamp::from_secs(1200), "it is down"),
+        recovery("b", Timestamp::from_secs(1200), Timestamp::from_secs(1800)),
+        recovery("a", Timestamp::EPOCH, Timestamp::from_secs(30_000)),
     ];
     assert_eq!(entries(up_to_date("a"), &events).len(), 2);
 }
@@ -152,9 +158,9 @@ fn a_task_for_several_hostnames_is_one_entry_with_its_changes() {
         let summary = format!("added {name}.example.org");
         let details =
             HistoryEventDetails::Task { summary, records: vec![subject(name)], removed: vec![] };
-        HistoryEvent::new(50, None, details)
+        HistoryEvent::new(Timestamp::from_secs(50), None, details)
     };
-    let changes = ["a", "b"].map(|name| change(name, 48, "192.168.1.2"));
+    let changes = ["a", "b"].map(|name| change(name, Timestamp::from_secs(48), "192.168.1.2"));
     let events = [changes, ["a", "b"].map(added)].concat();
 
     assert_eq!(
@@ -178,7 +184,7 @@ fn a_history_of_an_earlier_version_keeps_its_past() {
     let events = &*recent.read();
 
     let status = &checked(vec![up_to_date("home")]);
-    let now = events.last().expect("an event").at + 1800;
+    let now = events.last().expect("an event").at.plus(1800);
     let page = PageContent {
         status,
         events,

@@ -2,6 +2,7 @@
 //! However many events there are, the page therefore has a limited size.
 
 use crate::page::PageContent;
+use dynflare_core::Timestamp;
 use dynflare_report::history_entries::{AddressPeriod, HistoryProblem};
 use itertools::Itertools as _;
 use std::net::IpAddr;
@@ -32,34 +33,34 @@ const LENGTHS: [(u64, &str); 9] = [
 /// The time that the timeline shows. It ends now.
 #[derive(Clone, Copy)]
 pub(super) struct TimelineScale {
-    pub(super) start: u64,
+    pub(super) start: Timestamp,
     pub(super) label: &'static str,
     bar_length: u64,
 }
 
 impl TimelineScale {
     /// The shortest scale that reaches back to this time.
-    pub(super) fn reaching(oldest: u64, now: u64) -> Self {
-        let age = now.saturating_sub(oldest);
+    pub(super) fn reaching(oldest: Timestamp, now: Timestamp) -> Self {
+        let age = now.since(oldest);
         let fitting = LENGTHS.into_iter().find(|(length, _)| age <= *length);
         let (length, label) = fitting.unwrap_or(LENGTHS[LENGTHS.len() - 1]);
-        Self { start: now.saturating_sub(length), label, bar_length: length / BARS as u64 }
+        Self { start: now.minus(length), label, bar_length: length / BARS as u64 }
     }
 
     /// The bar of a time. A wrong clock can have left times in the future.
-    fn bar_of(self, at: u64) -> usize {
-        let bar = at.saturating_sub(self.start) / self.bar_length;
+    fn bar_of(self, at: Timestamp) -> usize {
+        let bar = at.since(self.start) / self.bar_length;
         usize::try_from(bar).unwrap_or(BARS).min(BARS - 1)
     }
 
     /// The bars that a time touches. There is at least one.
-    fn bars_of(self, time: &Range<u64>) -> RangeInclusive<usize> {
+    fn bars_of(self, time: &Range<Timestamp>) -> RangeInclusive<usize> {
         let first = self.bar_of(time.start);
-        first..=self.bar_of(time.end.saturating_sub(1)).max(first)
+        first..=self.bar_of(time.end.minus(1)).max(first)
     }
 
-    fn time_of(self, bars: &Range<usize>) -> Range<u64> {
-        let start_of = |bar: usize| self.start + bar as u64 * self.bar_length;
+    fn time_of(self, bars: &Range<usize>) -> Range<Timestamp> {
+        let start_of = |bar: usize| self.start.plus(bar as u64 * self.bar_length);
         start_of(bars.start)..start_of(bars.end)
     }
 }
@@ -69,9 +70,9 @@ impl TimelineScale {
 pub(super) struct TimelineAddress {
     pub(super) address: IpAddr,
     /// `None` if the history does not say since when the connection has had it.
-    pub(super) start: Option<u64>,
+    pub(super) start: Option<Timestamp>,
     /// `None` if the connection still has it.
-    pub(super) end: Option<u64>,
+    pub(super) end: Option<Timestamp>,
 }
 
 /// The indexes of the addresses, the problems and the gaps of one bar.
@@ -85,11 +86,11 @@ struct Bar {
 /// Neighbouring bars that show the same. Its addresses and problems start with the oldest.
 pub(super) struct TimelinePart<'a> {
     pub(super) bars: Range<usize>,
-    pub(super) time: Range<u64>,
+    pub(super) time: Range<Timestamp>,
     pub(super) addresses: Vec<TimelineAddress>,
     pub(super) problems: Vec<&'a HistoryProblem<'a>>,
     /// The times in which Dynflare was not running.
-    pub(super) gaps: Vec<&'a Range<u64>>,
+    pub(super) gaps: Vec<&'a Range<Timestamp>>,
     /// Whether it has the second colour. The colour alternates with each new address.
     pub(super) is_alternate: bool,
 }
@@ -123,17 +124,17 @@ pub(super) fn list_addresses(
 }
 
 /// Since when Dynflare is known to have been in use.
-pub(super) fn first_use(page: PageContent<'_>) -> u64 {
+pub(super) fn first_use(page: PageContent<'_>) -> Timestamp {
     page.events.first().map_or(page.status.started, |event| event.at.min(page.status.started))
 }
 
 /// The parts from left to right. An address without a start begins at `first_use`.
 pub(super) fn divide<'a>(
     scale: TimelineScale,
-    first_use: u64,
+    first_use: Timestamp,
     addresses: &[TimelineAddress],
     problems: &'a [HistoryProblem<'a>],
-    gaps: &'a [Range<u64>],
+    gaps: &'a [Range<Timestamp>],
 ) -> Vec<TimelinePart<'a>> {
     let mut bars = vec![Bar::default(); BARS];
     for (index, address) in addresses.iter().enumerate() {
@@ -184,7 +185,7 @@ pub(super) fn divide<'a>(
 /// The bar with a change belongs to the new address, but each address has at least one.
 fn address_bars(
     scale: TimelineScale,
-    first_use: u64,
+    first_use: Timestamp,
     address: &TimelineAddress,
 ) -> RangeInclusive<usize> {
     let last = address.end.map_or(BARS - 1, |end| scale.bar_of(end).saturating_sub(1));

@@ -3,6 +3,7 @@
 use super::*;
 use crate::page::tests::{save_problem, visible_text};
 use crate::page::{PageFrame, TimeFormatter};
+use dynflare_core::Timestamp;
 use dynflare_core::failure::problem::{ProblemEnd, ProblemKey};
 use dynflare_messages::explanation::Explanation;
 use dynflare_messages::record::RecordIdentity;
@@ -14,9 +15,9 @@ use dynflare_report::status::{
 const HOUR: u64 = 3600;
 const DAY: u64 = 24 * HOUR;
 /// 1970-04-11 00:00 UTC.
-const NOW: u64 = 100 * DAY;
+const NOW: Timestamp = Timestamp::from_secs(100 * DAY);
 
-fn event(at: u64, details: HistoryEventDetails) -> HistoryEvent {
+fn event(at: Timestamp, details: HistoryEventDetails) -> HistoryEvent {
     HistoryEvent::new(at, record().record, details)
 }
 
@@ -32,7 +33,7 @@ fn record() -> RecordStatus {
 }
 
 /// A daemon that has started at this time, and has not seen a change.
-fn started_at(started: u64) -> DaemonStatus {
+fn started_at(started: Timestamp) -> DaemonStatus {
     let address = AddressStatus {
         family: 4,
         address: "203.0.113.7".parse().ok(),
@@ -49,21 +50,21 @@ fn started_at(started: u64) -> DaemonStatus {
 }
 
 /// The changes of one record, which was created at the first time.
-fn changes(times: impl IntoIterator<Item = u64>) -> Vec<HistoryEvent> {
+fn changes(times: impl IntoIterator<Item = Timestamp>) -> Vec<HistoryEvent> {
     let address = |number: usize| vec![format!("11.0.{}.{}", number / 256, number % 256)];
-    let change = |(number, at): (usize, u64)| {
+    let change = |(number, at): (usize, Timestamp)| {
         let from = Some(number.checked_sub(1).map(address).unwrap_or_default());
         event(at, HistoryEventDetails::Changed { from, to: address(number) })
     };
     times.into_iter().enumerate().map(change).collect()
 }
 
-fn alarm(since: u64, cause: &str) -> HistoryEvent {
+fn alarm(since: Timestamp, cause: &str) -> HistoryEvent {
     let details = HistoryEventDetails::Failing { times: 3, since, cause: cause.into(), hint: None };
-    event(since + 60, details)
+    event(since.plus(60), details)
 }
 
-fn recovery(since: u64, at: u64) -> HistoryEvent {
+fn recovery(since: Timestamp, at: Timestamp) -> HistoryEvent {
     event(at, HistoryEventDetails::Recovered { since, skipped: false, left_alone: false })
 }
 
@@ -101,7 +102,7 @@ fn tooltips(timeline: &str) -> Vec<String> {
 
 #[test]
 fn a_new_installation_shows_its_address_in_the_last_hour() {
-    let timeline = timeline_of(&started_at(NOW - 300), &[]);
+    let timeline = timeline_of(&started_at(NOW.minus(300)), &[]);
 
     assert_eq!(shapes(&timeline), ["unknown 55", "published 5"]);
     assert_eq!(tooltips(&timeline)[1], "203.0.113.7 Since 1970-04-10 23:55 UTC");
@@ -112,7 +113,7 @@ fn a_new_installation_shows_its_address_in_the_last_hour() {
 
 #[test]
 fn an_address_that_cannot_be_published_is_not_called_unchanged() {
-    let mut status = started_at(NOW - 300);
+    let mut status = started_at(NOW.minus(300));
     status.records[0].impact = Some(FailureImpact::WrongAddress { since: NOW, or_earlier: false });
 
     let timeline = timeline_of(&status, &[]);
@@ -123,16 +124,17 @@ fn an_address_that_cannot_be_published_is_not_called_unchanged() {
 fn a_restart_does_not_shorten_a_quiet_month() {
     let records = vec![record().record];
     let task = HistoryEventDetails::Task { summary: "added".into(), records, removed: vec![] };
-    let events = [HistoryEvent::new(NOW - 40 * DAY, None, task)];
+    let events = [HistoryEvent::new(NOW.minus(40 * DAY), None, task)];
 
-    let timeline = timeline_of(&started_at(NOW - 300), &events);
+    let timeline = timeline_of(&started_at(NOW.minus(300)), &events);
     assert_eq!(shapes(&timeline), ["published 60"]);
     assert!(timeline.contains("Last 30 days"), "{timeline}");
 }
 
 #[test]
 fn each_address_has_a_part_and_older_ones_are_left_out() {
-    let timeline = timeline(&changes([NOW - 60 * DAY, NOW - 40 * DAY, NOW - 6 * DAY]));
+    let timeline =
+        timeline(&changes([NOW.minus(60 * DAY), NOW.minus(40 * DAY), NOW.minus(6 * DAY)]));
 
     assert_eq!(shapes(&timeline), ["alternate 48", "published 12"]);
     assert_eq!(
@@ -148,13 +150,15 @@ fn each_address_has_a_part_and_older_ones_are_left_out() {
 #[test]
 fn the_first_change_of_an_existing_record_has_a_part_for_both_addresses() {
     let from = Some(vec!["203.0.113.5".into()]);
-    let events =
-        [event(NOW - 600, HistoryEventDetails::Changed { from, to: vec!["203.0.113.7".into()] })];
+    let events = [event(
+        NOW.minus(600),
+        HistoryEventDetails::Changed { from, to: vec!["203.0.113.7".into()] },
+    )];
 
     // After a restart, it is unknown for how long the old address was watched.
     for (started, expected) in [
-        (NOW - 1800, ["unknown 30", "alternate 20", "published 10"]),
-        (NOW - 60, ["unknown 49", "alternate 1", "published 10"]),
+        (NOW.minus(1800), ["unknown 30", "alternate 20", "published 10"]),
+        (NOW.minus(60), ["unknown 49", "alternate 1", "published 10"]),
     ] {
         let timeline = timeline_of(&started_at(started), &events);
         assert_eq!(shapes(&timeline), expected);
@@ -167,9 +171,9 @@ fn the_first_change_of_an_existing_record_has_a_part_for_both_addresses() {
 fn the_correction_of_an_outdated_record_is_no_change_of_address() {
     let from = Some(vec!["203.0.113.5".into()]);
     let change = HistoryEventDetails::Changed { from, to: vec!["203.0.113.7".into()] };
-    let events = [HistoryEvent { is_correction: true, ..event(NOW - 600, change) }];
+    let events = [HistoryEvent { is_correction: true, ..event(NOW.minus(600), change) }];
 
-    let timeline = timeline_of(&started_at(NOW - 600), &events);
+    let timeline = timeline_of(&started_at(NOW.minus(600)), &events);
     assert_eq!(shapes(&timeline), ["unknown 50", "published 10"]);
     assert!(timeline.contains("The IP address has not changed"), "{timeline}");
 }
@@ -182,8 +186,10 @@ fn a_new_address_begins_with_its_check_even_if_no_record_has_received_it() {
         uplink: None,
     };
 
-    let timeline =
-        timeline_of(&started_at(NOW - 3000), &[HistoryEvent::new(NOW - 600, None, details)]);
+    let timeline = timeline_of(
+        &started_at(NOW.minus(3000)),
+        &[HistoryEvent::new(NOW.minus(600), None, details)],
+    );
     assert_eq!(shapes(&timeline), ["unknown 10", "alternate 40", "published 10"]);
     assert!(timeline.contains(">The IP address has changed once<"), "{timeline}");
 }
@@ -198,8 +204,8 @@ fn hostnames_with_other_addresses_neither_appear_nor_hide_a_change() {
     ] {
         let other = RecordIdentity { name: "other.example.org".into(), ..record().record };
         let created = HistoryEventDetails::Changed { from: Some(vec![]), to: vec![address.into()] };
-        let mut events = vec![HistoryEvent::new(NOW - 3000, other.clone(), created)];
-        events.extend(changes([NOW - 3000, NOW - 600]));
+        let mut events = vec![HistoryEvent::new(NOW.minus(3000), other.clone(), created)];
+        events.extend(changes([NOW.minus(3000), NOW.minus(600)]));
 
         let mut status = DaemonStatus { addresses: Vec::new(), ..started_at(NOW) };
         if let Some(source) = source {
@@ -221,11 +227,11 @@ fn a_source_that_all_records_have_stands_for_the_connection() {
     let records = vec![RecordStatus { source: Some("interface:ppp0".into()), ..record() }];
     let status = DaemonStatus { records, ..DaemonStatus::default() };
 
-    let timeline = timeline_of(&status, &changes([NOW - 3000, NOW - 600]));
+    let timeline = timeline_of(&status, &changes([NOW.minus(3000), NOW.minus(600)]));
     assert!(timeline.contains("The IP address has changed once"), "{timeline}");
 }
 
-fn problem(time: Range<u64>, cause: &str) -> HistoryEvent {
+fn problem(time: Range<Timestamp>, cause: &str) -> HistoryEvent {
     let details = HistoryEventDetails::Problem {
         since: time.start,
         cause: cause.into(),
@@ -238,13 +244,13 @@ fn problem(time: Range<u64>, cause: &str) -> HistoryEvent {
 
 #[test]
 fn each_problem_has_a_part_with_its_cause() {
-    let since = NOW - 10 * HOUR;
+    let since = NOW.minus(10 * HOUR);
     let events = [
-        problem(since..since + HOUR, "the line is down"),
-        problem(since + HOUR..since + 9 * HOUR, "the token was rejected"),
+        problem(since..since.plus(HOUR), "the line is down"),
+        problem(since.plus(HOUR)..since.plus(9 * HOUR), "the token was rejected"),
     ];
 
-    let timeline = timeline_of(&started_at(NOW - 12 * HOUR), &events);
+    let timeline = timeline_of(&started_at(NOW.minus(12 * HOUR)), &events);
     assert_eq!(shapes(&timeline), ["published 10", "failed 5", "failed 40", "published 5"]);
     let address = "home.example.org 203.0.113.7 Since 1970-04-10 12:00 UTC";
     assert_eq!(
@@ -260,8 +266,9 @@ fn each_problem_has_a_part_with_its_cause() {
 
 #[test]
 fn three_days_without_power_are_grey() {
-    let gap = HistoryEventDetails::Gap { since: NOW - 13 * DAY };
-    let events = [changes([NOW - MONTH]), vec![HistoryEvent::new(NOW - 10 * DAY, None, gap)]];
+    let gap = HistoryEventDetails::Gap { since: NOW.minus(13 * DAY) };
+    let events =
+        [changes([NOW.minus(MONTH)]), vec![HistoryEvent::new(NOW.minus(10 * DAY), None, gap)]];
 
     let timeline = timeline(&events.concat());
     assert_eq!(shapes(&timeline), ["published 34", "off 6", "published 20"]);
@@ -270,11 +277,11 @@ fn three_days_without_power_are_grey() {
 
 #[test]
 fn a_short_failure_has_a_whole_bar_and_a_current_one_needs_no_event() {
-    let since = NOW - 10 * DAY;
-    let mut status = started_at(NOW - MONTH);
+    let since = NOW.minus(10 * DAY);
+    let mut status = started_at(NOW.minus(MONTH));
     status.records[0] = RecordStatus {
         right: false,
-        since: NOW - 30,
+        since: NOW.minus(30),
         cause: Some("it is locked".into()),
         ..record()
     };
@@ -285,7 +292,8 @@ fn a_short_failure_has_a_whole_bar_and_a_current_one_needs_no_event() {
         &Explanation::of_texts("it is locked", None),
     );
 
-    let timeline = timeline_of(&status, &[alarm(since, "it is down"), recovery(since, since + 90)]);
+    let timeline =
+        timeline_of(&status, &[alarm(since, "it is down"), recovery(since, since.plus(90))]);
     assert_eq!(shapes(&timeline), ["published 40", "failed 1", "published 18", "failed 1"]);
     let current = &tooltips(&timeline)[3];
     assert!(current.starts_with("Updates have been failing for 30 seconds It is locked Since"));
@@ -293,15 +301,15 @@ fn a_short_failure_has_a_whole_bar_and_a_current_one_needs_no_event() {
 
 #[test]
 fn a_new_address_is_visible_and_one_from_the_future_stays_inside() {
-    for at in [NOW - 1, NOW + DAY, u64::MAX] {
-        let timeline = timeline(&changes([NOW - MONTH, at]));
+    for at in [NOW.minus(1), NOW.plus(DAY), Timestamp::MAX] {
+        let timeline = timeline(&changes([NOW.minus(MONTH), at]));
         assert_eq!(shapes(&timeline), ["alternate 59", "published 1"]);
     }
 }
 
 #[test]
 fn many_changes_share_the_bars_and_are_all_counted() {
-    let timeline = timeline(&changes((0..2000).map(|number| NOW - MONTH + number * 1200)));
+    let timeline = timeline(&changes((0..2000).map(|number| NOW.minus(MONTH).plus(number * 1200))));
 
     assert_eq!(timeline.matches("<i>").count(), 60);
     assert!(tooltips(&timeline)[0].ends_with("And 33 earlier changes"), "{timeline}");
@@ -318,7 +326,8 @@ fn a_new_prefix_for_several_hosts_is_one_change() {
             HistoryEventDetails::Changed { from: Some(address(prefix - 1)), to: address(prefix) };
         HistoryEvent::new(at, record, details)
     };
-    let changes = [(NOW - 2 * DAY, 2), (NOW - DAY, 3)].into_iter().cartesian_product(1..=3);
+    let changes =
+        [(NOW.minus(2 * DAY), 2), (NOW.minus(DAY), 3)].into_iter().cartesian_product(1..=3);
     let events = changes.map(|((at, prefix), host)| change(at, prefix, host)).collect_vec();
 
     assert!(timeline(&events).contains("The IP address has changed 2 times"));

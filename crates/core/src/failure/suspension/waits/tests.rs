@@ -1,16 +1,17 @@
 //! Tests of the table, row by row.
 
 use super::*;
+use crate::Timestamp;
 use alloc::string::ToString;
 use alloc::vec;
 
-const START: u64 = 1_800_000_000;
+const START: Timestamp = Timestamp::from_secs(1_800_000_000);
 
 fn address(host: u8) -> Vec<String> {
     vec![alloc::format!("203.0.113.{host}")]
 }
 
-fn wait_after(failure: &FailedAttempt, values: &[String], now: u64) -> Option<Wait> {
+fn wait_after(failure: &FailedAttempt, values: &[String], now: Timestamp) -> Option<Wait> {
     decide_wait(&WaitFacts { values, failure: Some(failure), now, ..WaitFacts::default() })
 }
 
@@ -24,8 +25,8 @@ fn waits(kinds: &[FailureKind]) -> Vec<u64> {
         let end = wait_after(&failure, &address(1), now).and_then(Wait::until).unwrap_or(now);
         assert_eq!(wait_after(&failure, &address(1), end), None);
 
-        waits.push(end - now);
-        now = if *kind == FailureKind::Outage { now + 10 * HOUR } else { end };
+        waits.push(end.since(now));
+        now = if *kind == FailureKind::Outage { now.plus(10 * HOUR) } else { end };
         last = Some(failure);
     }
     waits
@@ -87,15 +88,17 @@ fn an_outage_neither_starts_a_wait_nor_makes_the_next_one_longer() {
 #[test]
 fn a_new_address_ends_a_wait_and_starts_with_the_shortest_one() {
     let first = FailedAttempt::new(FailureKind::Refusal, &address(1), None, START);
-    let second = FailedAttempt::new(FailureKind::Refusal, &address(1), Some(&first), START + 900);
+    let second =
+        FailedAttempt::new(FailureKind::Refusal, &address(1), Some(&first), START.plus(900));
     assert_eq!(
-        wait_after(&second, &address(1), START + 1_000),
-        Some(Wait::Timed { until: START + 1_800, seconds: 800, reason: WaitReason::Failure })
+        wait_after(&second, &address(1), START.plus(1_000)),
+        Some(Wait::Timed { until: START.plus(1_800), seconds: 800, reason: WaitReason::Failure })
     );
-    assert_eq!(wait_after(&second, &address(2), START + 1_000), None);
+    assert_eq!(wait_after(&second, &address(2), START.plus(1_000)), None);
 
-    let other = FailedAttempt::new(FailureKind::Refusal, &address(2), Some(&second), START + 1_000);
-    assert_eq!(other.period(), Some(WaitPeriod { start: START + 1_000, seconds: 120 }));
+    let other =
+        FailedAttempt::new(FailureKind::Refusal, &address(2), Some(&second), START.plus(1_000));
+    assert_eq!(other.period(), Some(WaitPeriod { start: START.plus(1_000), seconds: 120 }));
 }
 
 #[test]
@@ -125,14 +128,14 @@ fn a_released_wait_ends_at_once_and_the_next_one_continues_to_grow() {
     first.is_released = true;
     assert_eq!(wait_after(&first, &address(1), START), None);
 
-    let next = FailedAttempt::new(FailureKind::Refusal, &address(1), Some(&first), START + 100);
+    let next = FailedAttempt::new(FailureKind::Refusal, &address(1), Some(&first), START.plus(100));
     assert_eq!(next.period().map(|period| period.seconds), Some(1_000));
 }
 
 #[test]
 fn a_final_refusal_outlasts_time_and_new_addresses() {
     let failure = FailedAttempt::new(FailureKind::Final, &address(1), None, START);
-    assert_eq!(wait_after(&failure, &address(2), u64::MAX), Some(Wait::ForUser));
+    assert_eq!(wait_after(&failure, &address(2), Timestamp::MAX), Some(Wait::ForUser));
 }
 
 #[test]
@@ -152,9 +155,10 @@ fn the_waits_of_the_provider_also_hold_a_new_address_and_the_last_end_counts() {
             requested: period(requested),
             minimum_interval: period(interval),
             failure: Some(&failure),
-            now: START + 10,
+            now: START.plus(10),
         });
-        let end_and_reason = wait.and_then(|wait| Some((wait.until()? - START, wait.reason()?)));
+        let end_and_reason =
+            wait.and_then(|wait| Some((wait.until()?.since(START), wait.reason()?)));
         assert_eq!(end_and_reason, expected, "{host}, {requested}, {interval}");
     }
 }
@@ -162,13 +166,31 @@ fn the_waits_of_the_provider_also_hold_a_new_address_and_the_last_end_counts() {
 #[test]
 fn a_wait_that_began_while_the_clock_was_far_ahead_has_ended() {
     let failure = FailedAttempt::new(FailureKind::Refusal, &address(1), None, START);
-    assert_eq!(wait_after(&failure, &address(1), START - 48 * HOUR), None);
-    assert!(wait_after(&failure, &address(1), START - 5).is_some());
+    assert_eq!(wait_after(&failure, &address(1), START.minus(48 * HOUR)), None);
+    assert!(wait_after(&failure, &address(1), START.minus(5)).is_some());
+}
+
+#[test]
+fn a_saved_time_that_is_a_year_ahead_does_not_prolong_a_wait() {
+    let values = address(1);
+    let a_year_ahead = START.plus(365 * 24 * HOUR);
+    let period = Some(WaitPeriod { start: a_year_ahead, seconds: HOUR });
+    let failure = FailedAttempt::new(FailureKind::Refusal, &values, None, a_year_ahead);
+    let no_wait = WaitFacts { values: &values, now: START, ..WaitFacts::default() };
+
+    for facts in [
+        WaitFacts { requested: period, ..no_wait },
+        WaitFacts { minimum_interval: period, ..no_wait },
+        WaitFacts { failure: Some(&failure), ..no_wait },
+    ] {
+        assert!(decide_wait(&WaitFacts { now: a_year_ahead, ..facts }).is_some(), "{facts:?}");
+        assert_eq!(decide_wait(&facts), None, "{facts:?}");
+    }
 }
 
 #[test]
 fn the_user_can_lift_the_wait_after_a_failure_and_only_other_waits_can_be_brief() {
-    let timed = |reason, seconds| Wait::Timed { until: START + seconds, seconds, reason };
+    let timed = |reason, seconds| Wait::Timed { until: START.plus(seconds), seconds, reason };
 
     for (wait, can_be_lifted, is_brief) in [
         (Wait::ForUser, true, false),

@@ -3,6 +3,7 @@
 use super::DetourDecision::{Allow, Hold, Warn};
 use super::PublishedMatch::{Different, Nothing, OtherFamily, Same};
 use super::*;
+use crate::Timestamp;
 
 const V4: DetectionPath = DetectionPath { family: Family::V4, uplink: None };
 const V6: DetectionPath = DetectionPath { family: Family::V6, uplink: None };
@@ -12,7 +13,7 @@ fn vpn(interface: &str) -> Detour {
 }
 
 /// Decides about an IPv4 address from behind `wg0`, and notes the result.
-fn check(history: &mut RouteHistory, published: PublishedMatch, now: u64) -> DetourDecision {
+fn check(history: &mut RouteHistory, published: PublishedMatch, now: Timestamp) -> DetourDecision {
     let decision = history.decide(&V4, &vpn("wg0"), published);
     history.note_detour(&V4, (&vpn("wg0"), published), decision, now);
     decision
@@ -20,7 +21,7 @@ fn check(history: &mut RouteHistory, published: PublishedMatch, now: u64) -> Det
 
 fn direct() -> RouteHistory {
     let mut history = RouteHistory::default();
-    history.note_direct(&V4, 0);
+    history.note_direct(&V4, Timestamp::EPOCH);
     history
 }
 
@@ -28,8 +29,8 @@ fn direct() -> RouteHistory {
 fn a_new_detour_is_held_however_long_it_lasts() {
     let mut history = direct();
     for now in [1, DAY, 100 * DAY] {
-        assert_eq!(check(&mut history, Different, now), Hold);
-        assert_eq!(check(&mut history, Nothing, now), Hold, "a new name");
+        assert_eq!(check(&mut history, Different, Timestamp::from_secs(now)), Hold);
+        assert_eq!(check(&mut history, Nothing, Timestamp::from_secs(now)), Hold, "a new name");
     }
     assert_eq!(history.decide(&V6, &vpn("wg0"), OtherFamily), Hold, "only the VPN has IPv6");
 }
@@ -37,8 +38,8 @@ fn a_new_detour_is_held_however_long_it_lasts() {
 #[test]
 fn a_detour_with_the_published_address_does_not_become_usual() {
     let mut history = direct();
-    assert_eq!(check(&mut history, Same, 1), Warn);
-    assert_eq!(check(&mut history, Different, 2), Hold);
+    assert_eq!(check(&mut history, Same, Timestamp::from_secs(1)), Warn);
+    assert_eq!(check(&mut history, Different, Timestamp::from_secs(2)), Hold);
 }
 
 #[test]
@@ -47,9 +48,13 @@ fn without_a_history_the_published_addresses_decide() {
         [(Nothing, Warn), (Same, Warn), (Different, Hold), (OtherFamily, Hold)]
     {
         let mut history = RouteHistory::default();
-        assert_eq!(check(&mut history, published, 1), decision, "{published:?}");
         assert_eq!(
-            check(&mut history, Different, 2),
+            check(&mut history, published, Timestamp::from_secs(1)),
+            decision,
+            "{published:?}"
+        );
+        assert_eq!(
+            check(&mut history, Different, Timestamp::from_secs(2)),
             decision,
             "the next address after {published:?}"
         );
@@ -64,10 +69,10 @@ fn without_a_history_the_published_addresses_decide() {
 #[test]
 fn a_vpn_that_was_only_on_at_the_first_check_is_held_when_it_returns() {
     let mut history = RouteHistory::default();
-    assert_eq!(check(&mut history, Nothing, 0), Warn);
-    assert_eq!(check(&mut history, Same, DAY - 1), Warn);
-    history.note_direct(&V4, DAY);
-    assert_eq!(check(&mut history, Different, DAY + 1), Hold);
+    assert_eq!(check(&mut history, Nothing, Timestamp::EPOCH), Warn);
+    assert_eq!(check(&mut history, Same, Timestamp::from_secs(DAY - 1)), Warn);
+    history.note_direct(&V4, Timestamp::from_secs(DAY));
+    assert_eq!(check(&mut history, Different, Timestamp::from_secs(DAY + 1)), Hold);
 }
 
 #[test]
@@ -81,7 +86,7 @@ fn the_records_decide_about_a_vpn_unless_a_saved_route_does() {
     assert!(is_new(&direct(), &V6, OtherFamily, true), "the VPN may only carry one IP version");
 
     let mut through_vpn = RouteHistory::default();
-    check(&mut through_vpn, Nothing, 0);
+    check(&mut through_vpn, Nothing, Timestamp::EPOCH);
     assert!(!is_new(&through_vpn, &V4, Different, true));
     assert!(is_new(&through_vpn, &V4, Nothing, false), "that round has published nothing");
 }
@@ -89,28 +94,28 @@ fn the_records_decide_about_a_vpn_unless_a_saved_route_does() {
 #[test]
 fn an_established_tunnel_may_be_interrupted_for_less_than_a_day() {
     let (mut upgraded, mut used) = (RouteHistory::default(), RouteHistory::default());
-    check(&mut upgraded, Same, DAY);
-    check(&mut used, Nothing, 0);
-    check(&mut used, Same, DAY);
+    check(&mut upgraded, Same, Timestamp::from_secs(DAY));
+    check(&mut used, Nothing, Timestamp::EPOCH);
+    check(&mut used, Same, Timestamp::from_secs(DAY));
     for mut history in [upgraded, used] {
-        history.note_direct(&V4, 2 * DAY);
-        history.note_direct(&V4, 3 * DAY - 1);
-        assert_eq!(check(&mut history, Different, 3 * DAY), Warn);
-        history.note_direct(&V4, 4 * DAY);
+        history.note_direct(&V4, Timestamp::from_secs(2 * DAY));
+        history.note_direct(&V4, Timestamp::from_secs(3 * DAY - 1));
+        assert_eq!(check(&mut history, Different, Timestamp::from_secs(3 * DAY)), Warn);
+        history.note_direct(&V4, Timestamp::from_secs(4 * DAY));
         assert_eq!(
             history.decide(&V4, &vpn("wg0"), Different),
             Warn,
             "each interruption counts separately"
         );
-        history.note_direct(&V4, 5 * DAY);
-        assert_eq!(check(&mut history, Different, 5 * DAY), Hold);
+        history.note_direct(&V4, Timestamp::from_secs(5 * DAY));
+        assert_eq!(check(&mut history, Different, Timestamp::from_secs(5 * DAY)), Hold);
     }
 }
 
 #[test]
 fn a_usual_tunnel_does_not_allow_other_detours_or_paths() {
     let mut history = direct();
-    history.note_detour(&V6, (&vpn("wg0"), Same), Warn, 0);
+    history.note_detour(&V6, (&vpn("wg0"), Same), Warn, Timestamp::EPOCH);
     assert_eq!(history.decide(&V6, &vpn("wg0"), Different), Warn);
     assert_eq!(history.decide(&V6, &vpn("tun0"), Different), Hold);
     assert_eq!(history.decide(&V4, &vpn("wg0"), Different), Hold);
@@ -121,15 +126,15 @@ fn a_usual_tunnel_does_not_allow_other_detours_or_paths() {
 #[test]
 fn a_detour_is_held_after_its_permission_was_removed() {
     let mut history = RouteHistory::default();
-    history.note_detour(&V4, (&vpn("wg0"), Nothing), Allow, 0);
-    assert_eq!(check(&mut history, Same, 1), Warn);
-    assert_eq!(check(&mut history, Different, 2), Hold);
+    history.note_detour(&V4, (&vpn("wg0"), Nothing), Allow, Timestamp::EPOCH);
+    assert_eq!(check(&mut history, Same, Timestamp::from_secs(1)), Warn);
+    assert_eq!(check(&mut history, Different, Timestamp::from_secs(2)), Hold);
 }
 
 #[test]
 fn only_an_unusual_vpn_explains_that_a_published_family_is_missing() {
     let mut tunnel = RouteHistory::default();
-    check(&mut tunnel, Same, 0);
+    check(&mut tunnel, Same, Timestamp::EPOCH);
     assert!(direct().may_block_family(&vpn("wg0"), Different));
     assert!(!direct().may_block_family(&vpn("wg0"), OtherFamily));
     assert!(!tunnel.may_block_family(&vpn("wg0"), Different));
@@ -153,8 +158,8 @@ fn recognizes_the_addresses_of_transparent_proxies() {
 fn merging_keeps_the_changes_of_both_processes() {
     let base = direct();
     let (mut merged, mut current) = (RouteHistory::default(), base.clone());
-    check(&mut merged, Same, 0);
-    current.note_direct(&V6, 0);
+    check(&mut merged, Same, Timestamp::EPOCH);
+    current.note_direct(&V6, Timestamp::EPOCH);
     merged.merge(&base, &current);
     assert_eq!(merged.decide(&V4, &vpn("wg0"), Different), Warn);
     assert_eq!(merged.decide(&V6, &vpn("wg0"), Different), Hold);

@@ -5,6 +5,7 @@ use crate::message::{HEADER_SIZE, IN};
 use crate::name::WireName;
 use crate::rdata::code;
 use crate::tsig::{self, TsigHmacKey};
+use dynflare_core::Timestamp;
 use dynflare_core::name::DomainName;
 use std::hash::{BuildHasher, RandomState};
 
@@ -22,8 +23,8 @@ pub(super) struct DnsNotifyMessage {
 }
 
 impl DnsNotifyMessage {
-    /// Creates the notification that a zone has changed. `now` is in seconds since 1970.
-    pub(super) fn new(zone: &DomainName, key: Option<&TsigHmacKey>, now: u64) -> Self {
+    /// Creates the notification that a zone has changed.
+    pub(super) fn new(zone: &DomainName, key: Option<&TsigHmacKey>, now: Timestamp) -> Self {
         // The hash has a random key, so the message ID cannot be predicted.
         let [high, low, ..] = RandomState::new().hash_one(now).to_be_bytes();
         let mut octets = vec![high, low, NOTIFY | AUTHORITATIVE, 0, 0, 1, 0, 0, 0, 0, 0, 0];
@@ -37,7 +38,12 @@ impl DnsNotifyMessage {
     /// Whether this is the response to the message. It must be signed with the same key, if there
     /// is one, except for NOTAUTH: the secondary then has no valid key to sign with (RFC 8945
     /// §5.3.2).
-    pub(super) fn is_response(&self, octets: &[u8], key: Option<&TsigHmacKey>, now: u64) -> bool {
+    pub(super) fn is_response(
+        &self,
+        octets: &[u8],
+        key: Option<&TsigHmacKey>,
+        now: Timestamp,
+    ) -> bool {
         let Some(head) = octets.first_chunk::<HEADER_SIZE>() else { return false };
         let is_answer = head[..2] == self.octets[..2] && head[2] & 0xf8 == NOTIFY | RESPONSE;
         let rcode = head[3] & 15;
@@ -70,11 +76,11 @@ mod tests {
 
     #[test]
     fn the_notification_asks_for_the_soa_record() {
-        let message = DnsNotifyMessage::new(&zone(), None, 0);
+        let message = DnsNotifyMessage::new(&zone(), None, Timestamp::EPOCH);
         assert_eq!(message.octets[2..12], [0x24, 0, 0, 1, 0, 0, 0, 0, 0, 0]);
         assert_eq!(&message.octets[12..], b"\x03dyn\x07example\x03org\x00\x00\x06\x00\x01");
-        let other = DnsNotifyMessage::new(&zone(), None, 0);
-        let third = DnsNotifyMessage::new(&zone(), None, 0);
+        let other = DnsNotifyMessage::new(&zone(), None, Timestamp::EPOCH);
+        let third = DnsNotifyMessage::new(&zone(), None, Timestamp::EPOCH);
         assert!(
             [other, third].iter().any(|one| one.octets[..2] != message.octets[..2]),
             "ids differ"
@@ -83,34 +89,34 @@ mod tests {
 
     #[test]
     fn accepts_only_the_response_to_the_message() {
-        let message = DnsNotifyMessage::new(&zone(), None, 0);
-        assert!(message.is_response(&answer(&message, 0), None, 0));
-        assert!(message.is_response(&answer(&message, 5), None, 0));
+        let message = DnsNotifyMessage::new(&zone(), None, Timestamp::EPOCH);
+        assert!(message.is_response(&answer(&message, 0), None, Timestamp::EPOCH));
+        assert!(message.is_response(&answer(&message, 5), None, Timestamp::EPOCH));
         let mut other = answer(&message, 0);
         other[0] ^= 1;
-        assert!(!message.is_response(&other, None, 0));
+        assert!(!message.is_response(&other, None, Timestamp::EPOCH));
         assert!(
-            !message.is_response(&message.octets, None, 0),
+            !message.is_response(&message.octets, None, Timestamp::EPOCH),
             "an echo of the message is not a response"
         );
-        assert!(!message.is_response(&answer(&message, 0)[..11], None, 0));
+        assert!(!message.is_response(&answer(&message, 0)[..11], None, Timestamp::EPOCH));
     }
 
     #[test]
     fn ignores_unsigned_responses_except_notauth() {
         let key = key(b"secret");
-        let message = DnsNotifyMessage::new(&zone(), Some(&key), 1_000_000);
+        let message = DnsNotifyMessage::new(&zone(), Some(&key), Timestamp::from_secs(1_000_000));
         let mut bare = answer(&message, 0);
         assert!(
-            !message.is_response(&bare, Some(&key), 1_000_000),
+            !message.is_response(&bare, Some(&key), Timestamp::from_secs(1_000_000)),
             "the signature of the request is not valid for the response"
         );
         bare.truncate(12 + zone().to_string().len() + 2 + 4);
         bare[11] = 0;
-        assert!(!message.is_response(&bare, Some(&key), 1_000_000));
+        assert!(!message.is_response(&bare, Some(&key), Timestamp::from_secs(1_000_000)));
         bare[3] = 9;
         assert!(
-            message.is_response(&bare, Some(&key), 1_000_000),
+            message.is_response(&bare, Some(&key), Timestamp::from_secs(1_000_000)),
             "the secondary does not know the key"
         );
     }

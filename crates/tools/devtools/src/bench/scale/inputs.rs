@@ -1,5 +1,6 @@
 //! Configurations and saved data of any size.
 
+use dynflare_core::Timestamp;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::PlanEffect;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
@@ -15,7 +16,7 @@ use std::path::Path;
 const EVENTS_PER_FILE: usize = 5;
 
 /// The time of all saved events: 2026-01-01.
-const TIME: u64 = 1_767_225_600;
+const TIME: Timestamp = Timestamp::from_secs(1_767_225_600);
 
 fn name(number: usize) -> String {
     format!("h{number}.example.org")

@@ -13,25 +13,26 @@
 //! | No answer may come from one of our own requests. | The warning about a dead address ends. |
 
 use crate::round::write_only::MAX_DNS_LAG;
+use dynflare_core::Timestamp;
 use dynflare_core::record::RrSet;
 use std::slice;
 
 /// What is known before a lookup. Times are in seconds.
 pub(super) struct LookFacts {
     /// When the record was last sent.
-    pub(super) last_request: Option<u64>,
+    pub(super) last_request: Option<Timestamp>,
     /// The unusually long time that the provider needs to publish, or 0.
     pub(super) publication_time: u64,
     /// Whether DNS has never returned it, not even after a repeat.
     pub(super) has_never_appeared: bool,
     /// Whether the witness is compared with DNS, and its last look met no obstacle.
     pub(super) can_see_witness: bool,
-    pub(super) now: u64,
+    pub(super) now: Timestamp,
 }
 
 /// Whether a lookup can prove anything.
 pub(super) fn may_look(facts: &LookFacts) -> bool {
-    let age = facts.last_request.map_or(0, |at| facts.now.saturating_sub(at));
+    let age = facts.last_request.map_or(0, |at| facts.now.since(at));
     facts.can_see_witness
         && !facts.has_never_appeared
         && age >= MAX_DNS_LAG + facts.publication_time
@@ -70,7 +71,7 @@ mod tests {
     use dynflare_core::name::DomainName;
     use dynflare_core::record::{RecordType, RrSetKey};
 
-    const NOW: u64 = 1_800_000_000;
+    const NOW: Timestamp = Timestamp::from_secs(1_800_000_000);
 
     /// The addresses whose last numbers are these digits.
     fn values(hosts: &str) -> Vec<String> {
@@ -87,13 +88,13 @@ mod tests {
     #[test]
     fn a_lookup_needs_an_old_request_and_a_visible_witness() {
         for (last_request, publication_time, can_see_witness, expected) in [
-            (Some(NOW - 3600), 0, true, true),
-            (Some(NOW - 3599), 0, true, false),
-            (Some(NOW - 3600), 0, false, false),
-            (Some(NOW - 5399), 1800, true, false),
-            (Some(NOW - 5400), 1800, true, true),
+            (Some(NOW.minus(3600)), 0, true, true),
+            (Some(NOW.minus(3599)), 0, true, false),
+            (Some(NOW.minus(3600)), 0, false, false),
+            (Some(NOW.minus(5399)), 1800, true, false),
+            (Some(NOW.minus(5400)), 1800, true, true),
             // The clock was set back.
-            (Some(NOW + 7200), 0, true, false),
+            (Some(NOW.plus(7200)), 0, true, false),
             (None, 0, true, false),
         ] {
             let facts = LookFacts {

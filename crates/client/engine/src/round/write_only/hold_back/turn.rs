@@ -101,6 +101,7 @@ mod tests {
     use super::RequestRules::{EachFamilyAlone, FamiliesTogether, OneRequestPerName};
     use super::UpdateTurn::{AfterWait, NextRound, Now};
     use super::*;
+    use dynflare_core::Timestamp;
 
     const READY: UpdateFacts = UpdateFacts {
         wait: None,
@@ -114,7 +115,10 @@ mod tests {
     const UNCLEAR: UpdateFacts = UpdateFacts { awaits_look: true, is_unclear: true, ..READY };
 
     fn waiting(reason: WaitReason, update: UpdateFacts) -> UpdateFacts {
-        UpdateFacts { wait: Some(Wait::Timed { until: 60, seconds: 60, reason }), ..update }
+        UpdateFacts {
+            wait: Some(Wait::Timed { until: Timestamp::from_secs(60), seconds: 60, reason }),
+            ..update
+        }
     }
 
     fn paused(update: UpdateFacts) -> UpdateFacts {

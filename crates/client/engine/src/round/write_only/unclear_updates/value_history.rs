@@ -11,31 +11,37 @@
 //! | never had them | no |
 
 use crate::round::write_only::MAX_DNS_LAG;
+use dynflare_core::Timestamp;
 use dynflare_core::saved_state::PastChange;
 
-/// What was sent for a record. Times are in seconds since 1970-01-01 UTC.
+/// What was sent for a record.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct ValueHistory<'a> {
     /// The values of the unclear update.
     pub(super) values: &'a [String],
     /// The values of the last accepted update.
     pub(super) accepted: Option<&'a [String]>,
-    pub(super) accepted_at: Option<u64>,
+    pub(super) accepted_at: Option<Timestamp>,
     /// What the recent accepted updates have changed, oldest first.
     pub(super) accepted_changes: &'a [PastChange],
     /// The values of the failed updates since then, each of which a later one has replaced.
     pub(super) other_failed_values: &'a [String],
     /// When the last of those was sent.
-    pub(super) other_failure_at: Option<u64>,
+    pub(super) other_failure_at: Option<Timestamp>,
 }
 
 impl ValueHistory<'_> {
     /// The table above, if this many `servers` return the values. `publication_time` is the
     /// unusually long time that the provider needs, or 0.
-    pub(super) fn may_be_stale(&self, servers: usize, publication_time: u64, now: u64) -> bool {
+    pub(super) fn may_be_stale(
+        &self,
+        servers: usize,
+        publication_time: u64,
+        now: Timestamp,
+    ) -> bool {
         let previous_request = self.other_failure_at.max(self.accepted_at);
         let is_recent =
-            previous_request.is_some_and(|at| at.abs_diff(now) < MAX_DNS_LAG + publication_time);
+            previous_request.is_some_and(|at| at.distance(now) < MAX_DNS_LAG + publication_time);
 
         if self.have_values_returned() {
             // A single server may never have got the values in between.
@@ -66,7 +72,7 @@ impl ValueHistory<'_> {
 mod tests {
     use super::*;
 
-    const SENT: u64 = 1_800_000_000;
+    const SENT: Timestamp = Timestamp::from_secs(1_800_000_000);
 
     fn values(value: &str) -> Vec<String> {
         value.split_terminator(' ').map(str::to_owned).collect()
@@ -95,7 +101,7 @@ mod tests {
     /// Whether two servers may be stale within the hour and after it, and one server after it.
     fn verdicts(history: &ValueHistory<'_>) -> [bool; 3] {
         [(2, 3599), (2, 3600), (1, 3600)]
-            .map(|(servers, seconds)| history.may_be_stale(servers, 0, SENT + seconds))
+            .map(|(servers, seconds)| history.may_be_stale(servers, 0, SENT.plus(seconds)))
     }
 
     #[test]
@@ -113,7 +119,7 @@ mod tests {
         let (a, b, c) = (values("a"), values("b"), values("c"));
         let changes = [change("a", "b")];
         let after_other_failure = |new, accepted, other_failed_values| ValueHistory {
-            accepted_at: Some(SENT - 86_400),
+            accepted_at: Some(SENT.minus(86_400)),
             other_failed_values,
             other_failure_at: Some(SENT),
             ..history(new, accepted, &[])
@@ -139,7 +145,7 @@ mod tests {
     fn a_slow_provider_extends_the_hour() {
         let (a, b, changes) = (values("a"), values("b"), [change("a", "b")]);
         let returned = history(&a, &b, &changes);
-        assert!(returned.may_be_stale(2, 1800, SENT + 5399));
-        assert!(!returned.may_be_stale(2, 1800, SENT + 5400));
+        assert!(returned.may_be_stale(2, 1800, SENT.plus(5399)));
+        assert!(!returned.may_be_stale(2, 1800, SENT.plus(5400)));
     }
 }

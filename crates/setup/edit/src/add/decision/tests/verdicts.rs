@@ -9,7 +9,7 @@ use dynflare_core::decision::admission::{
 use dynflare_core::decision::app_names::CoveringWildcard;
 use dynflare_core::desired::{OwnerMark, RecordTemplate};
 use dynflare_core::record::RecordType;
-use dynflare_core::record::zone::has_proxy;
+use dynflare_core::record::zone::{ZoneAnswer, has_proxy};
 use dynflare_core::saved_state::left_name::LeftReason;
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
@@ -47,15 +47,14 @@ fn objection(facts: &AddFacts, hostname: &NewHostname, rtype: RecordType) -> Opt
     };
 
     let answer = zone.map(|zone| zone.answer(&hostname.name));
-    let wildcard =
-        answer.as_ref().and_then(|answer| answer.wildcard()).map(|records| CoveringWildcard {
-            records: records.to_vec(),
-            target: Vec::new(),
-            is_proxied: has_proxy(records),
-            is_updated: false,
-            updated_families: BTreeMap::new(),
-            excludes_hosts: false,
-        });
+    let wildcard = answer.as_ref().and_then(ZoneAnswer::wildcard).map(|records| CoveringWildcard {
+        records: records.to_vec(),
+        target: Vec::new(),
+        is_proxied: has_proxy(records),
+        is_updated: false,
+        updated_families: BTreeMap::new(),
+        excludes_hosts: false,
+    });
 
     let key = hostname.key(rtype).key;
     let template = RecordTemplate::new(key, OwnerMark::unnamed(), Vec::new()).expect("valid");
