@@ -8,9 +8,9 @@ if [ "${CARGO_BIN_NAME:-}" = dynflare ] && [ "$(uname)" = Linux ]; then
 	set -- "$@" -Crelocation-model=static -Cstrip=symbols
 fi
 
-# A second optimization pass takes longer than the tests gain from it.
+# The simulations spend most of their time in the core. A second optimization pass takes longer than they gain from it.
 if [ "${CARGO_PKG_NAME:-}" = dynflare-core ]; then
-	set -- "$@" -Clto=off
+	set -- "$@" -Copt-level=1 -Clto=off
 fi
 
 exec "$@"

@@ -126,16 +126,24 @@ mod tests {
         }
     }
 
+    /// Each dependency with its features.
+    fn dependencies(options: &[&str]) -> BTreeSet<String> {
+        let mut cargo = build_command("cargo");
+        cargo.args(["tree", "--offline", "--prefix=none", "--format={p} {f}"]).args(options);
+
+        let tree = command_output(&mut cargo).expect("the dependencies are downloaded");
+        tree.lines().map(|line| line.trim_end_matches("(*)").trim().to_owned()).collect()
+    }
+
     #[test]
     fn the_tools_add_no_feature_to_a_dependency_of_the_plain_tests() {
-        let dependencies = |options: &[&str]| -> BTreeSet<String> {
-            let mut cargo = build_command("cargo");
-            cargo.args(["tree", "--offline", "--prefix=none", "--format={p} {f}"]).args(options);
-            let tree = command_output(&mut cargo).expect("the dependencies are downloaded");
-            tree.lines().map(|line| line.trim_end_matches("(*)").trim().to_owned()).collect()
-        };
-
         let built_twice = &dependencies(&[]) - &dependencies(&["--workspace"]);
         assert_eq!(built_twice, BTreeSet::new());
+    }
+
+    #[test]
+    fn the_plain_tests_add_no_feature_to_a_dependency_of_the_demo() {
+        let built_twice = &dependencies(&["--edges=no-dev"]) - &dependencies(&[]);
+        assert_eq!(built_twice, BTreeSet::new(), "add the features to crates/tools/test-features");
     }
 }
