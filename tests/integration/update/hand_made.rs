@@ -1,4 +1,5 @@
 //! A hostname that was made by hand with one IP version does not gain the other one.
+//! [`dynflare_testkit::home_zones`] explains the notation of the records.
 
 use super::home::{FileHome, IPV4, IPV6, addresses_of, record, set_votes};
 use dynflare_testkit::signal::Signal;

@@ -1,4 +1,5 @@
 //! What a user notices of a refused hostname, and how they get it to work.
+//! [`dynflare_testkit::home_zones`] explains the notation of the records.
 
 use super::installation::{CONFIG, Installation};
 use super::network::{Connection, new_labs, run_at_home};

@@ -1,4 +1,5 @@
 //! The user types a hostname that is an alias (CNAME).
+//! [`dynflare_testkit::home_zones`] explains the notation of the records.
 
 use super::answers::at_terminal;
 use super::owner::{ZoneOwner, default_answers};

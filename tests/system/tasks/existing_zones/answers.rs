@@ -1,4 +1,5 @@
 //! Other answers than the defaults, failures, and the notes about hostnames that were left out.
+//! [`dynflare_testkit::home_zones`] explains the notation of the records.
 
 use super::owner::{ZoneOwner, default_answers};
 use crate::daemon::networks::DaemonNetwork;

@@ -3,6 +3,7 @@
 //!
 //! What is expected follows only from the earlier records, the typed options, the answers, and the
 //! text that the user has seen.
+//! [`dynflare_testkit::home_zones`] explains the notation of the records.
 
 use super::open_offer::NOTHING_TICKED;
 use super::owner::{ZoneOwner, default_answers, proxy_choices};

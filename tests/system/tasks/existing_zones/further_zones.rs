@@ -1,4 +1,5 @@
 //! The token has access to more zones than that of the typed hostname.
+//! [`dynflare_testkit::home_zones`] explains the notation of the records.
 
 use super::answers::{OPEN_OFFER, at_terminal};
 use super::owner::ZoneOwner;

@@ -1,4 +1,5 @@
 //! A new hostname only makes a hidden address public if the user has agreed to that.
+//! [`dynflare_testkit::home_zones`] explains the notation of the records.
 
 use super::answers::{OPEN_OFFER, at_terminal};
 use super::owner::{ZoneOwner, default_answers, proxy_choices};

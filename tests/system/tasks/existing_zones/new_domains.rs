@@ -1,4 +1,5 @@
 //! The user adds a domain that is still parked, or whose zone is not active yet.
+//! [`dynflare_testkit::home_zones`] explains the notation of the records.
 
 use super::answers::at_terminal;
 use super::owner::{ZoneOwner, default_answers};

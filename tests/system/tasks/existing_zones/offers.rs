@@ -1,4 +1,5 @@
 //! When the other hostnames are offered, with which answers, and how much text that takes.
+//! [`dynflare_testkit::home_zones`] explains the notation of the records.
 
 use super::answers::{OPEN_OFFER, at_terminal};
 use super::owner::{ZoneOwner, default_answers};

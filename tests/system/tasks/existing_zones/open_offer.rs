@@ -1,5 +1,6 @@
 //! The user adds a new hostname to a proxied zone in a browser, and presses Enter without ticking
 //! any of the offered hostnames.
+//! [`dynflare_testkit::home_zones`] explains the notation of the records.
 
 use super::owner::{ZoneOwner, default_answers};
 use crate::page::visitor::{PHONE, activate, fill, inspect, wait_for_text};

@@ -1,4 +1,5 @@
 //! `add` only replaces an address of another owner if the user has seen it, and never a marked one.
+//! [`dynflare_testkit::home_zones`] explains the notation of the records.
 
 use super::answers::at_terminal;
 use super::owner::ZoneOwner;

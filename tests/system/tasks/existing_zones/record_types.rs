@@ -1,4 +1,5 @@
 //! A hostname that was made by hand only gains its other IP version if the user asks for that.
+//! [`dynflare_testkit::home_zones`] explains the notation of the records.
 
 use super::owner::ZoneOwner;
 use crate::support::configured_user::assert_says;

@@ -1,4 +1,5 @@
 //! A task leaves records alone that are not its own, and says what that means.
+//! [`dynflare_testkit::home_zones`] explains the notation of the records.
 
 use super::owner::{ZoneOwner, default_answers};
 use crate::support::configured_user::assert_says;

@@ -1,4 +1,5 @@
 //! The user accepts the offered hostnames, Cloudflare fails, and the user tries again.
+//! [`dynflare_testkit::home_zones`] explains the notation of the records.
 
 use super::answers::{OPEN_OFFER, at_terminal};
 use super::open_offer::NOTHING_TICKED;

@@ -1,4 +1,5 @@
 //! What a person sets out to do, and the lives in which that happens.
+//! [`dynflare_testkit::home_zones`] explains the notation of the records.
 
 use crate::homes::defaults::lives::life::{Life, LifeStep};
 use crate::homes::defaults::random_home::{Wish, pick};

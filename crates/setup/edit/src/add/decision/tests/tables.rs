@@ -3,6 +3,7 @@
 //!
 //! The columns are the zone, the typed hostnames, the questions, and the zone at the end. The
 //! question `proxy?` has no default, and the user chooses the proxy.
+//! [`dynflare_testkit::home_zones`] explains the notation of the records.
 
 use crate::add::AddAudience;
 use crate::add::decision::tests::home::Home;
