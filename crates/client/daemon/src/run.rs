@@ -164,7 +164,7 @@ pub(super) struct Daemon {
     /// `None` without a state directory.
     sign_of_life: Option<SignOfLife>,
     next_sign_of_life: Instant,
-    logged_addresses: other_addresses::LoggedAddresses,
+    logged_addresses: other_addresses::LoggedOtherAddresses,
     /// The domains whose note about forwarded HTTPS records has been logged.
     forwarded_domains: BTreeSet<DomainName>,
     /// When each account's credential is checked next.

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 
 /// For each record, the values in its last log line. They outlast the note, because a name server
 /// can return an address now and then.
-pub(super) type LoggedAddresses = BTreeMap<RecordIdentity, Vec<String>>;
+pub(super) type LoggedOtherAddresses = BTreeMap<RecordIdentity, Vec<String>>;
 
 impl Daemon {
     /// Compares the saved state with a configuration that has just been loaded.
