@@ -24,8 +24,11 @@ pub(super) fn limit_local_hostnames(
     facts: &AddFacts,
     audience: AddAudience,
 ) {
+    let mut addresses = facts.addresses.current.clone();
+    addresses.extend(entries.iter().flat_map(DecidedEntry::records).flat_map(|one| &one.desired));
+
     let is_connection_hidden = audience == AddAudience::Person
-        && (facts.visibility.may_hide(&facts.addresses.current)
+        && (facts.visibility.may_hide(&addresses)
             || !exposure::find_revealing(entries, facts).is_empty());
 
     for entry in entries {

@@ -32,12 +32,12 @@ shop=VPS+                      | home   | proxy?    | home=44+,66+ shop=VPS+
 @=OLD4+                        | lan    |           | @=OLD4+ lan=LAN
 @=OLD4+                        | a lan  | proxy?    | @=OLD4+ a=44+,66+ lan=LAN
 @=OLD4+ mail=4                 | new    | y/n       | @=OLD4+ mail=44 new=44,66
-@=OLD4+ vpn=OLD4               | vpn    | y/n       | @=44+ vpn=44
-@=OLD4+ vpn=OLD4               | vpn a  | y/n       | @=44+ a=44,66 vpn=44
-@=OLD4+ mail=OLD4              | @ a    | y/n       | @=44+ a=44,66 mail=44
+@=OLD4+ vpn=OLD4               | vpn    | y/n proxy? | @=44+ vpn=44+
+@=OLD4+ vpn=OLD4               | vpn a  | y/n proxy? proxy? | @=44+ a=44+,66+ vpn=44+
+@=OLD4+ mail=OLD4              | @ a    | y/n proxy? | @=44+ a=44+,66+ mail=44
 @=4+ old=VPS                   | old    | y/n proxy? | @=44+ old=44+
 @=4+ vpn=4                     | vpn    | Y/n       | @=44+ vpn=44
-@.net=OLD4+                    | @.net a | proxy    | @.net=44+ a=44+,66+
+@.net=OLD4+                    | @.net a | proxy?   | @.net=44+ a=44+,66+
 @=4 mail=4                     | home   | y/n       | @=44 home=44,66 mail=44
 @=4 mail=4 nas=6               | @      | y/n       | @=44 mail=44 nas=66
 @=OLD4 mail=OLD4 shop=VPS      | @      | y/n       | @=44 mail=44 shop=VPS
@@ -86,6 +86,7 @@ vpn=OLD4                       | vpn    |           | vpn=44
 ";
 
 fn check(table: &str, audience: AddAudience, connection: &Home) {
+    let mut wrong_rows = Vec::new();
     for row in table.lines().filter(|row| !row.is_empty()) {
         let (zone, typed, expected_questions, expected_zone) =
             row.split('|').map(str::trim).collect_tuple().expect("four columns");
@@ -93,15 +94,19 @@ fn check(table: &str, audience: AddAudience, connection: &Home) {
         let facts = home.facts(typed);
 
         let questions = decide(&facts, audience, None).expect(row).questions;
-        assert_eq!(short_form(&questions), expected_questions, "{row}");
-
         let mut answers = questions.preselected_answers();
         if questions.offer_default.is_none() {
             answers.selected.extend(questions.offered.iter().map(|one| one.name().clone()));
         }
         home.change_addresses(&decide(&facts, audience, Some(&answers)).expect(row));
-        assert_eq!(describe(&home.records), expected_zone, "{row}");
+
+        let asked = short_form(&questions);
+        let zone = describe(&home.records);
+        if asked != expected_questions || zone != expected_zone {
+            wrong_rows.push(format!("{row}\n  but got: {asked} | {zone}"));
+        }
     }
+    assert!(wrong_rows.is_empty(), "{}", wrong_rows.join("\n"));
 }
 
 fn short_form(questions: &AddQuestions) -> String {
