@@ -157,14 +157,16 @@ pub async fn prepare(draft: ConfigDraft, options: &AddOptions) -> Result<Additio
         edit.notes = notes;
     }
 
-    let notes = inactive_zones::of_saved_accounts(&edit).await;
-    edit.note_all(notes);
     notes::warn_about_http(&mut edit);
 
-    let mut addition = Addition::new(edit, options);
-    if needs_facts(&addition.typed, options) {
-        Box::pin(examine(&mut addition, options, nat_check, &before)).await?;
-    }
+    let mut addition = Addition::new(edit.clone(), options);
+    let (examined, notes) = tokio::join!(
+        Box::pin(examine(&mut addition, options, nat_check, &before)),
+        inactive_zones::of_saved_accounts(&edit),
+    );
+    examined?;
+
+    addition.note_all(notes);
     Ok(addition)
 }
 
@@ -176,6 +178,10 @@ async fn examine(
     nat_check: Option<NatCheck>,
     before: &Settings,
 ) -> Result<(), AddError> {
+    if !needs_facts(&addition.typed, options) {
+        return Ok(());
+    }
+
     let edit = &mut addition.typed;
     let mut settings = edit.round_settings()?;
     let mut verdicts = edit.verdicts().await?;
@@ -285,7 +291,9 @@ async fn test_new_account(
     let Some(account) = edit.new_credentials.clone() else { return Ok(()) };
     let Some(first) = events.first() else { return Ok(()) };
 
-    match write_test::run(&account, events, settings, &edit.draft.adapters).await {
+    let adapters = &edit.draft.adapters;
+    let permissions = write_test::read_permissions(&account, settings, adapters).await;
+    match write_test::run(&account, permissions, events, settings, adapters).await {
         Ok(notes) => edit.note_all(notes),
         Err(error @ EditError::Denied(_)) => {
             let name = first.key.name.clone();

@@ -259,10 +259,16 @@ impl<'t> Transaction<'t> {
 
         // If the round is cancelled, the plan says what it may have written.
         self.dns_changes = self.changes_in(&planned.events, planned);
-        self.events = edit
-            .round(&self.settings, &self.state, RoundMode::Apply, &self.context.interrupt)
-            .await
-            .records;
+
+        let adapters = &edit.draft.adapters;
+        let update =
+            edit.round(&self.settings, &self.state, RoundMode::Apply, &self.context.interrupt);
+        let permissions = async {
+            let account = edit.new_credentials.as_ref()?;
+            write_test::read_permissions(account, &self.settings, adapters).await
+        };
+        let (outcome, permissions) = tokio::join!(update, permissions);
+        self.events = outcome.records;
         self.dns_changes = self.changes_in(&self.events, planned);
 
         self.result.lines = self.describe_round()?;
@@ -284,7 +290,7 @@ impl<'t> Transaction<'t> {
 
         if let Some(account) = &edit.new_credentials {
             let notes =
-                write_test::run(account, &self.events, &self.settings, &edit.draft.adapters)
+                write_test::run(account, permissions, &self.events, &self.settings, adapters)
                     .await?;
             self.result.notes.extend(notes.into_iter().map(Hint::from));
         }

@@ -13,7 +13,7 @@ use dynflare_core::plan::RecordChange;
 use dynflare_core::record::{AccountRrSetKey, RecordAttributes};
 use dynflare_engine::event::{KnowledgeOrigin, RecordEvent, RecordOutcome};
 use dynflare_provider::Adapter;
-use dynflare_provider::permissions::ZonePermissions;
+use dynflare_provider::permissions::{CredentialPermissions, ZonePermissions};
 use dynflare_report::credential_text::expiry_warning;
 use dynflare_round_setup as round_setup;
 use dynflare_round_setup::open_adapters::OpenAdapters;
@@ -23,17 +23,26 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The maximum number of names that are written for the test. Providers limit the number of writes.
 const MAX_WRITES: usize = 10;
 
+/// What the provider reports about the credentials of an account, if it can.
+pub(super) async fn read_permissions(
+    account: &str,
+    settings: &Settings,
+    adapters: &OpenAdapters,
+) -> Option<CredentialPermissions> {
+    let adapter = adapters.get(settings, account, None, &round_setup::network(settings));
+    lookup::permissions(adapter.as_ref()).await
+}
+
 /// Fails if the credentials of an account cannot write. `events` are the results of updating its
 /// records with them, or the plan for that. Returns notes, such as what could not be tested.
 pub(super) async fn run(
     account: &str,
+    permissions: Option<CredentialPermissions>,
     events: &[RecordEvent],
     settings: &Settings,
     adapters: &OpenAdapters,
 ) -> Result<Vec<String>, EditError> {
     let events = events.iter().filter(|event| event.account == account).collect_vec();
-    let adapter = adapters.get(settings, account, None, &round_setup::network(settings));
-    let permissions = lookup::permissions(adapter.as_ref()).await;
     let expiry = permissions
         .as_ref()
         .and_then(|permissions| expiry_warning(permissions, dynflare_engine::now()));

@@ -69,15 +69,6 @@ impl PreparedEdit {
         self.zone_listings.forget_failures();
         round.admission.zone_listings = self.zone_listings.clone();
         round.admission.previewed = self.named.keys().cloned().collect();
-
-        // The update checks DNS anyway. Before it, only a write-only provider needs that.
-        let is_write_only = |record: &ManagedRecord| self.draft.is_write_only(&record.account);
-        if self.kind == TaskKind::Login
-            && mode == RoundMode::Plan
-            && !round.records.iter().any(is_write_only)
-        {
-            round.dns = None;
-        }
         round.interrupt = interrupt.clone();
 
         // A check does not know what the user has named, so its plan must not promise that.

@@ -96,6 +96,11 @@ fn needs_look(record: RoundRecord, event: &RecordEvent, has_changes: bool) -> bo
         return !was_just_sent && !waits_for_its_turn;
     }
 
+    // A task's update follows its plan, and checks DNS anyway.
+    if round.state.is_for_task && !round.mode.writes() {
+        return false;
+    }
+
     match earlier.finding() {
         Some(DnsFinding::Differs(_) | DnsFinding::Publishing { .. }) => true,
         Some(_) if has_turn_in_other_checks(record) => false,
