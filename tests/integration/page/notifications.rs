@@ -2,6 +2,8 @@
 
 use crate::support::configured_user::{ConfiguredUser, ntfy};
 use crate::support::web_ui::{log_in, start_with_password};
+use crate::tasks::whole_name::question_id;
+use std::os::unix::fs::symlink;
 use std::sync::atomic::Ordering;
 
 #[dynflare_testkit::test]
@@ -44,8 +46,34 @@ async fn the_form_takes_the_urls_of_notify_add_and_can_select_the_problems() {
     let page = submit(&format!("notify=url&url={long_topic}&label=B%C3%BCro")).await;
     page.shows(&["Added the notification target büro", "Sends to the topic …3a9c at"]);
     assert!(!page.body.contains("office"), "{page:?}");
+}
 
-    assert!(home.path("notify-b-ro-topic").exists());
-    home.run(&["notify", "remove", "büro"]).await.exits(0);
-    assert!(!home.path("notify-b-ro-topic").exists() && home.path("notify-ntfy-topic").exists());
+#[dynflare_testkit::test]
+async fn removing_a_target_deletes_its_secret_unless_that_is_made_by_hand_or_still_used() {
+    let home = ConfiguredUser::new().await;
+    let targets = [
+        ("plain", "notify-plain-topic", false),
+        ("own", "my-topic", true),
+        ("shared", "notify-shared-topic", true),
+        ("copied", "notify-copied-topic", true),
+        ("linked", "notify-linked-topic", true),
+    ];
+    for (target, file, _) in targets {
+        home.lab.folder.file(file, "secret-topic");
+        home.append(&format!("[notify.{target}]\ntype = 'ntfy'\ntopic = 'file:{file}'"));
+    }
+    let shared = home.path("notify-shared-topic");
+    home.append(&format!("[notify.ntfy]\ntopic = 'cmd:cat {}'", shared.display()));
+    home.lab.folder.file("second-job.toml", "[notify.ntfy]\ntopic = 'file:notify-copied-topic'");
+    symlink("notify-linked-topic", home.path("link")).expect("a writable folder");
+
+    let (_daemon, mut visitor) = start_with_password(&home).await;
+    let form = log_in(&mut visitor).await;
+    for (target, file, stays) in targets {
+        let question = visitor.submit(&form, "/notifications", &format!("remove={target}")).await;
+        let result = visitor.submit(&form, "/confirm", &question_id(&question)).await;
+
+        result.shows(&[file, if stays { "is no longer used" } else { "was deleted" }]);
+        assert_eq!(home.path(file).exists(), stays, "{file}");
+    }
 }

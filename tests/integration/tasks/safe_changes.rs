@@ -318,26 +318,9 @@ async fn notification_targets_are_listed_and_removed_and_not_added_twice() {
     std::fs::rename(home.path("lost"), home.path("notify-ntfy-topic"))
         .expect("the test owns the folder");
     assert_says(&home.type_in("notify remove nfty").await.exits(2), "the file has `ntfy`");
-    let ran = home.run(&["notify", "remove", "ntfy"]).await.exits(0);
-    assert!(!ran.stderr.contains("is no longer used"), "{ran:?}");
+    assert_says(&home.run(&["notify", "remove", "ntfy"]).await.exits(0), "is no longer used");
     assert!(!home.read("dynflare.toml").contains("notify"));
-    assert!(!home.path("notify-ntfy-topic").exists());
-}
-
-#[dynflare_testkit::test]
-async fn removing_a_target_keeps_a_secret_file_that_is_made_by_hand_or_still_named() {
-    let home = ConfiguredUser::new().await;
-    let files = ["my-topic", "notify-shared-topic", "notify-copied-topic"];
-    for (target, file) in ["own", "shared", "copied"].into_iter().zip(files) {
-        home.lab.folder.file(file, "secret-topic");
-        home.append(&format!("[notify.{target}]\ntype = 'ntfy'\ntopic = 'file:{file}'"));
-    }
-    home.append("[notify.ntfy]\ntopic = 'file:./notify-shared-topic'");
-    home.lab.folder.file("second-job.toml", "[notify.ntfy]\ntopic = 'file:notify-copied-topic'");
-
-    let ran = home.type_in("notify remove own shared copied").await.exits(0);
-    assert_says(&ran, "my-topic is no longer used");
-    assert_eq!(files.map(|file| home.path(file).exists()), [true; 3]);
+    assert!(home.path("notify-ntfy-topic").exists());
 }
 
 #[dynflare_testkit::test]

@@ -440,7 +440,10 @@ impl<'t> Transaction<'t> {
             self.edit.draft.has_changes() || self.edit.removes_records();
         let forgets_record = self.edit.removed.iter().any(|key| !self.state_before.is_kept(key));
         self.result.has_changed_anything |= forgets_record || !self.dns_changes.is_empty();
-        self.edit.draft.delete_secrets_of_removed_targets();
+
+        for path in self.edit.draft.delete_secrets_of_removed_targets() {
+            self.result.note(format!("the unused secret in {} was deleted", path.display()));
+        }
         for path in self.edit.draft.abandoned_secrets() {
             // A user of the page may have no access to the files.
             let step = if self.edit.draft.is_for_browser {

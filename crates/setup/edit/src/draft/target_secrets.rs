@@ -1,12 +1,13 @@
-//! A user removes a notification target, whose topic or token Dynflare has saved in a file. That
-//! file would stay behind, and a user of the web UI may have no way to delete it.
+//! A user removes a notification target in the web UI, and has no way to delete the file in which
+//! Dynflare has saved its topic or token. That file is therefore deleted with the target.
 //!
-//! It is therefore deleted. Nothing records which files Dynflare has written, so they are recognized
-//! by their names and their place. Any other file stays, as does one that is still in use.
+//! Nothing records which files Dynflare has written, so they are recognized by their names and their
+//! place. Any other file stays, as does one that is still in use. A command deletes none, because
+//! its user can do that, and may have a further use for the file that Dynflare cannot see.
 
 use crate::draft::ConfigDraft;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// The name of the file for a secret of a target, before [`ConfigDraft::add_secret`] makes it
 /// unique.
@@ -15,16 +16,24 @@ pub(crate) fn default_file_name(target: &str, key: &str) -> String {
 }
 
 impl ConfigDraft {
-    /// Call this once the change can no longer be undone. A file that cannot be deleted remains
+    /// Call this once the change is saved for good. Returns the deleted files; the others remain
     /// among the [abandoned secrets](Self::abandoned_secrets).
-    pub(crate) fn delete_secrets_of_removed_targets(&self) {
+    pub(crate) fn delete_secrets_of_removed_targets(&self) -> Vec<PathBuf> {
+        if !self.is_for_browser {
+            return Vec::new();
+        }
+
         let abandoned = self.abandoned_secrets();
+        let mut deleted = Vec::new();
         for name in self.own_files_of_targets() {
             let path = self.path.with_file_name(&name);
-            if abandoned.contains(&path) && !path.is_symlink() && !self.is_named_elsewhere(&name) {
-                fs::remove_file(path).ok();
+            let is_unused =
+                abandoned.contains(&path) && !path.is_symlink() && !self.is_still_named(&name);
+            if is_unused && fs::remove_file(&path).is_ok() {
+                deleted.push(path);
             }
         }
+        deleted
     }
 
     /// The files that Dynflare has written for the targets of the previous configuration.
@@ -45,19 +54,20 @@ impl ConfigDraft {
         names.filter(is_own).map(str::to_owned).collect()
     }
 
-    /// Whether another configuration in the same directory mentions a file, such as a copy for a
-    /// second job.
-    fn is_named_elsewhere(&self, name: &str) -> bool {
+    /// Whether a link in the configuration's directory leads to a file, or a configuration there
+    /// mentions it, for example in a command or for a second job.
+    fn is_still_named(&self, name: &str) -> bool {
         let Ok(own) = std::path::absolute(&self.path) else { return true };
         let Ok(entries) = fs::read_dir(own.with_file_name(".")) else { return true };
+        let secret = fs::canonicalize(own.with_file_name(name)).ok();
 
-        let is_other_config = |path: &Path| {
-            path.extension().is_some_and(|extension| extension == "toml")
-                && path.file_name() != own.file_name()
+        let is_link = |path: &Path| path.is_symlink() && fs::canonicalize(path).ok() == secret;
+        let mentions = |path: &Path| {
+            let is_config = path.extension().is_some_and(|extension| extension == "toml")
+                || path.file_name() == own.file_name();
+            is_config && fs::read_to_string(path).ok().is_none_or(|text| text.contains(name))
         };
-        let mut others =
-            entries.flatten().map(|entry| entry.path()).filter(|path| is_other_config(path));
-        others.any(|path| fs::read_to_string(path).ok().is_none_or(|text| text.contains(name)))
+        entries.flatten().map(|entry| entry.path()).any(|path| is_link(&path) || mentions(&path))
     }
 }
 
