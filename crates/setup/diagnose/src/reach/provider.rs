@@ -39,7 +39,7 @@ pub(super) struct ProviderQuery<'q> {
 impl ProviderQuery<'_> {
     /// The records to which the proxy sends the visitors of a hostname.
     pub(super) async fn read_behind_proxy(&self, name: &DomainName) -> ProviderAnswer {
-        if !self.settings.accounts.contains_key(&self.record.account) {
+        if !self.has_credentials() {
             let cause = "some credentials in the configuration are missing or unreadable";
             return ProviderAnswer::Unreadable(Explanation::new(cause, "run `dynflare check`"));
         }
@@ -78,6 +78,9 @@ impl ProviderQuery<'_> {
         if state.left_name(&key).is_some() {
             return true;
         }
+        if !self.has_credentials() {
+            return false;
+        }
 
         let setup = RoundSetup::with_adapters(network.clone(), self.settings, self.adapters);
         let mut records = setup.records.to_vec();
@@ -93,6 +96,11 @@ impl ProviderQuery<'_> {
             RecordOutcome::Unchanged(_) => key.key.name != *name,
             _ => false,
         })
+    }
+
+    /// The port check also runs if the account's secrets cannot be read.
+    fn has_credentials(&self) -> bool {
+        self.settings.accounts.contains_key(&self.record.account)
     }
 
     fn place(&self) -> RecordPlace {
