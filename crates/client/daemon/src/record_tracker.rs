@@ -365,7 +365,7 @@ impl RecordTracker {
             event.outcome.is_not_agreed() && event.detections.iter().any(|report| report.is_held());
         self.delays_address = self.status.condition() == RecordCondition::Failing
             && !is_held
-            && !self.is_harmless_failure(event);
+            && !self.is_harmless_failure(event, state);
     }
 
     /// Dates a problem by its start, which an earlier process may have seen.
@@ -392,9 +392,15 @@ impl RecordTracker {
         }
     }
 
-    /// Whether the last result is a temporary failure, and the record has the address anyway.
-    pub(super) fn is_harmless_failure(&self, last: &RecordEvent) -> bool {
+    /// Whether the last result is a temporary failure, and the record has the address anyway. An
+    /// answer from DNS is not enough for that, or a job that loses its state after each run would
+    /// never report that its provider fails.
+    pub(super) fn is_harmless_failure(&self, last: &RecordEvent, state: &SavedState) -> bool {
+        let is_known =
+            last.existing.is_some() || state.published(&last.account_rrset_key()).is_some();
+
         last.outcome.severity() == OutcomeSeverity::FailedTemporarily
+            && is_known
             && self.impact.has_all_values()
     }
 

@@ -101,7 +101,7 @@ pub fn evaluate_single_run(
 fn can_wait(event: &RecordEvent, tracker: &RecordTracker, state: &SavedState) -> bool {
     let is_notified = has_notified_incident(state, &event.account_rrset_key());
 
-    tracker.is_harmless_failure(event) && !is_notified && event.dns.error().is_none()
+    tracker.is_harmless_failure(event, state) && !is_notified && event.dns.error().is_none()
 }
 
 #[cfg(test)]

@@ -27,7 +27,7 @@ impl RecordTracker {
         cleaner: &Cleaner,
     ) -> Option<HistoryEvent> {
         let key = event.account_rrset_key();
-        if ends_loss(event, self.is_harmless_failure(event)) {
+        if ends_loss(event, self.is_harmless_failure(event, state)) {
             let since = state.outdated_warning_time(&key)?;
             state.forget_outdated_warning(&key);
 
