@@ -28,6 +28,14 @@ fn output(site: &Site, command: &str, records: &str, uplinks: &str, code: i32) -
     text
 }
 
+/// The status shows one problem for both IP versions, and the other commands one for each.
+fn cause_of_full_outage(command: &str) -> &'static str {
+    match command {
+        "status" => "this machine cannot reach the Internet\n",
+        _ => "this machine cannot reach the Internet over IPv4",
+    }
+}
+
 #[dynflare_testkit::test(multi_thread)]
 async fn all_commands_blame_the_line_and_not_this_machine() {
     let Some(site) = Site::new() else { return };
@@ -41,7 +49,7 @@ async fn all_commands_blame_the_line_and_not_this_machine() {
 
         for (command, code) in [("update", 3), ("status", 0), ("detect", 3), ("doctor", 1)] {
             let text = output(&site, command, HOME, "", code);
-            assert!(text.contains("this machine cannot reach the Internet over IPv4"), "{text}");
+            assert!(text.contains(cause_of_full_outage(command)), "{text}");
             assert!(text.contains("check the router and the Internet connection"), "{text}");
             for blame in [
                 "has no",
@@ -68,7 +76,7 @@ async fn an_address_is_not_called_gone_if_the_router_only_rejects_its_family() {
 
     for (command, code) in [("update", 3), ("status", 0)] {
         let text = output(&site, command, HOME, "", code);
-        assert!(text.contains("this machine cannot reach the Internet over IPv4"), "{text}");
+        assert!(text.contains(cause_of_full_outage(command)), "{text}");
         assert!(!text.contains("is gone"), "{text}");
     }
 }

@@ -385,7 +385,7 @@ fn the_page_checks_a_port_of_a_configured_name() {
             "name=home.example.org&port=8000",
             "In the router, forward TCP port 8000 to 192.168.77.50",
         ),
-        ("name=home.example.org&port=8000", "IPv6: visitors can connect"),
+        ("name=home.example.org&port=8000", "From the Internet: works"),
         ("name=home.example.org&port=8000", "From the Internet: broken"),
         ("name=home.example.org&port=%3Cb%3E", "Expected a port from 1 to 65535"),
         ("name=ns1.example.org&port=53", "not in the configuration"),

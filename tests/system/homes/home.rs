@@ -48,7 +48,7 @@ pub(super) struct SimulatedHome {
     pub(super) variables: Vec<(&'static str, &'static str)>,
     daemon: Option<TestProcess>,
     pub(super) provider: Provider,
-    _servers: (PublicServices, LabUnbound, TestProcess, CertificateAuthority),
+    servers: (PublicServices, LabUnbound, TestProcess, CertificateAuthority),
     pub(super) lab: NetworkLab,
     pub(super) clock: FakeClock,
     pub(super) state: StateDirectory,
@@ -104,7 +104,7 @@ impl SimulatedHome {
             variables: Vec::new(),
             daemon: None,
             provider,
-            _servers: servers,
+            servers,
             lab,
             clock,
             state: StateDirectory::new(folder.path()),
@@ -155,6 +155,12 @@ impl SimulatedHome {
         let file = self.folder.path().join("dynflare.toml");
         let config = fs::read_to_string(&file).expect("the file exists");
         fs::write(file, config.replacen(NAME, record, 1)).expect("the file can be written");
+    }
+
+    /// The certificate of the simulated servers, which a home without a configuration must name.
+    pub(super) fn ca_file(&self) -> String {
+        let (.., authority) = &self.servers;
+        authority.file().display().to_string()
     }
 
     pub(super) fn delete_config(&self) {

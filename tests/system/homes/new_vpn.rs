@@ -60,7 +60,7 @@ async fn the_setup_names_the_variable_that_allows_the_vpn_and_saves_it() {
     home.provider.add_address(&home.lab, &home.lab.wan().to_string());
     start_vpn(&home);
     home.delete_config();
-    home.variables.push(("PASSWORD", TOKEN));
+    home.variables.extend([("PASSWORD", TOKEN), ("DYNFLARE_CA_FILE", home.ca_file().leak())]);
     let line = format!(
         "init {NAME} --provider noip --base-url https://{API} --credential username=user \
          --credential password=env:PASSWORD --generate none"

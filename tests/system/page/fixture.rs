@@ -1,13 +1,15 @@
 //! Example data for the status page, and a server that shows it.
 
 use dynflare_core::Timestamp;
+use dynflare_core::failure::problem::{OpenProblem, ProblemKey, ProblemStage, RefusalReason};
+use dynflare_core::fault::FaultClass;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_net::http_server::listen::HttpServer;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, StoredBallot};
 use dynflare_report::status::{
     AddressStatus, AddressVerdict, Confirmation, ConfirmationState, DaemonCounters, DaemonStatus,
-    DetectionSummary, FailureImpact, NextRound, RecordState, RecordStatus, RoundStatus,
-    TriggerStatus,
+    DetectionSummary, FailureImpact, NextRound, ProblemStatus, RecordState, RecordStatus,
+    RoundStatus, TriggerStatus,
 };
 use dynflare_web_pages::page::RecentEvents;
 use dynflare_web_pages::status_server::status_pages::{self, StatusPageData};
@@ -192,6 +194,8 @@ pub(crate) fn troubled(now: Timestamp) -> DaemonStatus {
          2001:db8:3::1",
         "add `dynflare` to the comment of the record to update, or delete all others",
     );
+    status.records[3].problem_keys =
+        vec![ProblemKey::Refusal { reason: RefusalReason::OtherValues }];
     status.config_mistake =
         Some("dynflare.toml:12: unknown key `pannel`; did you mean `panel`?".to_owned());
     status.healthy_until = now.minus(60);
@@ -243,6 +247,15 @@ pub(crate) fn one_failing(now: Timestamp) -> DaemonStatus {
     let impact = Some(FailureImpact::RightAddress);
     status.records[2] =
         RecordStatus { failures: 3, next_try: Some(now.plus(540)), impact, ..failed };
+
+    let key = ProblemKey::Fault { account: "cloudflare".into(), class: FaultClass::Denied };
+    let mut problem = OpenProblem::default();
+    problem.since = status.records[2].since;
+    problem.last_seen = now.minus(42);
+    problem.text.cause = refused.into();
+    problem.stage = ProblemStage::Reported;
+    status.records[2].problem_keys = vec![key.clone()];
+    status.open_problems = vec![ProblemStatus { key, problem }];
     status
 }
 
@@ -402,6 +415,17 @@ pub(crate) fn all_months(now: Timestamp) -> Vec<(&'static str, DaemonStatus, Vec
     let daily = (0..=35).rev().map(|days| change(days, 35)).collect();
 
     let mut outage = past(now);
+    let alarm = HistoryEventDetails::Failing {
+        times: 3,
+        since: now.minus(14 * DAY),
+        cause: "the provider is not available (HTTP 503)".to_owned(),
+        hint: None,
+    };
+    outage.push(HistoryEvent::new(
+        now.minus(14 * DAY).plus(720),
+        Some(subject("home.example.org", "A")),
+        alarm,
+    ));
     let recovery = HistoryEventDetails::Recovered {
         since: now.minus(14 * DAY),
         skipped: false,

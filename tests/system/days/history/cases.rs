@@ -299,7 +299,8 @@ fn an_upgrade_during_a_failure_repeats_no_alarm_and_keeps_the_past() {
         home.installation.write_state(&state.replace("CONFIG", &config));
         let folder = home.installation.state_directory();
         std::fs::write(folder.join("history.jsonl"), history).expect("a writable folder");
-        home.processes.now = 126 * MINUTE;
+        // The saved failure began in the first seconds of minute 106.
+        home.processes.now = 126 * MINUTE + 10 * SECOND;
 
         let past = [Cause::Line, Cause::Provider, Cause::LostIpv6, Cause::Token];
         for (step, words) in [

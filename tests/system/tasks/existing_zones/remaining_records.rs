@@ -75,5 +75,8 @@ async fn a_script_reads_each_remark_about_a_wildcard_once() {
 
     let owner = ZoneOwner::new("*=VPS+ home=4,6").await;
     let added = owner.run("add new.example.org").await.exits(0);
-    assert_eq!(added.text().matches("warning: ").count(), 1, "{added:?}");
+    let warnings: Vec<_> = added.stderr.split("warning: ").skip(1).collect();
+    assert_eq!(warnings.len(), 2, "{added:?}");
+    assert!(warnings[0].contains("will no longer point to"), "{added:?}");
+    assert!(warnings[1].contains("will no longer use Cloudflare's proxy"), "{added:?}");
 }
