@@ -17,7 +17,7 @@ sudo sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0
 # The tests with a Kubernetes node are not known to work here, so only a nightly job that may fail turns them on.
 docker run --rm --privileged --init --env CI=true --env DYNFLARE_TEST_NODE=off --volume /tmp --volume /var/tmp \
     --volume "$PWD:/source:ro" --volume /dynflare --workdir /dynflare --volume "$RUNNER_TEMP/conda:/opt/conda:ro" \
-    docker.io/library/rust:1.95-bookworm sh -ec '
+    docker.io/library/rust:1.100-bookworm sh -ec '
         # With cgroup v2, a group that contains processes cannot pass controllers on to Docker and systemd.
         if [ -f /sys/fs/cgroup/cgroup.controllers ]; then
             mkdir /sys/fs/cgroup/tests

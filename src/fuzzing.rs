@@ -79,9 +79,9 @@ fn load_config(text: &str, arguments: &ConfigArguments) {
             assert!(settings.effective().iter().all(|row| !row.to_json().is_null()));
         }
         Err(errors) => {
-            assert!(!errors.is_empty());
+            assert_ne!(errors, []);
             for error in errors {
-                assert!(!error.render(ColourMode::Never).is_empty());
+                assert_ne!(error.render(ColourMode::Never), "");
                 assert!(!error.to_json().is_null());
             }
         }

@@ -8,7 +8,7 @@ set -eu
 cd "$(dirname "$0")/.."
 
 [ $# -gt 0 ] || set -- cargo xtask test
-set -- docker.io/library/rust:1.95-bookworm bash -eo pipefail -c '
+set -- docker.io/library/rust:1.100-bookworm bash -eo pipefail -c '
     # With cgroup v2, a group that contains processes cannot pass controllers on to Docker and systemd.
     if [ -f /sys/fs/cgroup/cgroup.controllers ] && mkdir /sys/fs/cgroup/tests 2> /dev/null; then
         for process in $(cat /sys/fs/cgroup/cgroup.procs); do

@@ -15,8 +15,8 @@ jobs:
           persist-credentials: false
       - name: install the compiler that the project is tested with
         run: |
-          rustup toolchain install 1.95.0 --profile minimal --component clippy
-          rustup default 1.95.0
+          rustup toolchain install 1.100.1 --profile minimal --component clippy
+          rustup default 1.100.1
       # Without user namespaces, the tests would run without their closed network.
       - run: sudo sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0
       - name: fuzz every parser for five minutes
@@ -42,7 +42,7 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { rust: "1.89", command: cargo check --locked --workspace --all-targets }
+          - { rust: "1.100.0", command: cargo check --locked --workspace --all-targets }
           - { rust: stable, command: cargo xtask test quick }
     runs-on: ubuntu-24.04
     env:

@@ -85,7 +85,7 @@ fn page(info: &ProviderInfo, output: &Output) {
         ("unsupported", info.limitations().join(", ")),
         ("not known", info.unknown_support().join(", ")),
         ("limits", info.rates.iter().join(", ")),
-        ("quota", info.quota.map(|quota| quota.to_string()).unwrap_or_default()),
+        ("quota", info.quota.map_or_default(|quota| quota.to_string())),
         ("warning", info.warning.unwrap_or_default().to_owned()),
         ("note", info.note.unwrap_or_default().to_owned()),
         ("checked with", info.evidence_text()),

@@ -242,8 +242,7 @@ fn print_rows(rows: &[Row], output: &Output) {
         vec![
             format!("  {}", record.key.name),
             record.key.rtype.to_string(),
-            ttl.map(|ttl| if ttl == 1 { "auto".to_owned() } else { ttl.to_string() })
-                .unwrap_or_default(),
+            ttl.map_or_default(|ttl| if ttl == 1 { "auto".to_owned() } else { ttl.to_string() }),
             proxied.map_or("", |is_proxied| if is_proxied { "yes" } else { "no" }).to_owned(),
             output.cleaner.excerpt(&record.content) + disabled,
             output.cleaner.excerpt(comment.as_deref().unwrap_or_default()),

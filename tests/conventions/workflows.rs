@@ -7,7 +7,7 @@ use dynflare_testkit::workflow::judge;
 #[ignore = "needs the linters for workflows"]
 fn every_workflow_is_valid_and_secure() {
     let workflows = crate::files(".github/workflows", "yml");
-    assert!(!workflows.is_empty());
+    assert_ne!(workflows, []);
     for (path, _) in workflows {
         let Some(complaints) = judge(&crate::root().join(&path)) else { return };
         assert_eq!(complaints, "", "{path}");

@@ -71,7 +71,7 @@ fn files_in(folder: &str) -> Vec<PathBuf> {
 fn run(name: &str, target: fn(&[u8])) {
     let files = files_in(&format!("fuzz/seeds/{name}"));
     let inputs: Vec<_> = files.iter().map(|file| fs::read(file).expect("a seed")).collect();
-    assert!(!inputs.is_empty());
+    assert_ne!(inputs.len(), 0);
 
     let mut random = Random::new(1);
     for input in &inputs {

@@ -24,7 +24,7 @@ type This = &'static dyn Fake;
 pub(crate) async fn creates_an_address_record(fake: This) {
     let world = RunningFake::new(fake).await;
     let before = world.neighbours(NAME, "A");
-    assert!(world.get(&key(NAME, A)).await.values.is_empty());
+    assert_eq!(world.get(&key(NAME, A)).await.values, [""; 0]);
     world.put(&key(NAME, A), &["192.0.2.1"], 3600).await.expect("the record is created");
     assert_eq!(world.values(NAME, "A"), ["192.0.2.1"]);
     let set = world.get(&key(NAME, A)).await;
@@ -83,7 +83,7 @@ pub(crate) async fn deletes_a_record_and_nothing_else(fake: This) {
     .await;
     let before = world.neighbours(NAME, "A");
     world.put(&key(NAME, A), &[], 3600).await.expect("the record is deleted");
-    assert!(world.values(NAME, "A").is_empty());
+    assert_eq!(world.values(NAME, "A"), [""; 0]);
     assert_eq!(world.neighbours(NAME, "A"), before);
 }
 
@@ -239,7 +239,7 @@ pub(crate) async fn reports_refused_credentials(fake: This) {
     let fault =
         world.put(&key(NAME, A), &["192.0.2.1"], 3600).await.expect_err("writing is refused");
     assert_eq!(fault.class, FaultClass::Denied, "{fault}");
-    assert!(world.values(NAME, "A").is_empty());
+    assert_eq!(world.values(NAME, "A"), [""; 0]);
 }
 
 pub(crate) async fn waits_after_a_rate_limit(fake: This) {

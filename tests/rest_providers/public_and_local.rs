@@ -208,7 +208,7 @@ async fn a_fixed_ipv4_address_ends_the_aaaa_records_that_dynflare_has_created() 
 
     home.cloudflare.clear_log();
     home.run("update", IPV4).await;
-    assert!(home.cloudflare.writes().is_empty());
+    assert_eq!(home.cloudflare.writes(), []);
     let status = home.run("status", IPV4).await;
     assert!(status.contains("up to date: 2 hostnames"), "{status}");
 }

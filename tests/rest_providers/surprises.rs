@@ -104,7 +104,7 @@ async fn other_name_servers_at_porkbun_fail_every_run_but_no_deletion() {
     let expect = adapter.get(&zone, &key(NAME, A)).await.expect("the record is listed");
     let deletion = RrSetReplacement { expect, values: Vec::new(), ttl: 600 };
     adapter.replace(&zone, &deletion).await.expect("the record is deleted");
-    assert!(lab.values(NAME, A).is_empty());
+    assert_eq!(lab.values(NAME, A), [""; 0]);
 
     lab.api().surprise = Surprise::None;
     assert_outcomes(&lab.run(&HOME, FIRST).await, &["changed"]);

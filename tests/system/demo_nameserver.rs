@@ -142,7 +142,7 @@ async fn accepts_updates_of_nsupdate() {
             change("update add www.example.com 60 A 198.51.100.4"),
             "update failed: NOTZONE\n"
         );
-        assert!(read(server.address(), "new.example.org", "A").is_empty());
+        assert_eq!(read(server.address(), "new.example.org", "A"), []);
 
         // The server ignores such an update (RFC 2136 section 3.4.2.2), and also the deletion of
         // records that the zone requires (section 3.4.2.3).

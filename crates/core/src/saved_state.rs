@@ -213,7 +213,7 @@ impl SavedState {
     /// confirmed write proves that. At providers that replace whole sets, see
     /// [`Self::known_rrset_values`].
     pub fn known_values(&self, key: &AccountRrSetKey) -> KnownValues {
-        let created = self.rrsets.get(key).map(|entry| entry.created.clone()).unwrap_or_default();
+        let created = self.rrsets.get(key).map_or_default(|entry| entry.created.clone());
         KnownValues::new(self.managed_values(key), created)
     }
 

@@ -84,7 +84,7 @@ async fn nothing_is_written_without_three_votes_for_a_public_address_of_the_fami
         let errors = update(&cloudflare, &["A:home"], answers).await;
         assert!(errors.concat().contains("fewer than three services agree"), "{errors:?}");
     }
-    assert!(cloudflare.writes().is_empty());
+    assert_eq!(cloudflare.writes(), []);
 }
 
 #[tokio::test]

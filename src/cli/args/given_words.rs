@@ -101,7 +101,7 @@ impl GivenWords {
 impl GivenOption {
     fn new(option: &Arg, matches: &ArgMatches, before: Option<&ArgMatches>) -> Self {
         let earlier = before.filter(|_| option.get_action().takes_values());
-        let earlier = earlier.map(|before| values(before, option)).unwrap_or_default();
+        let earlier = earlier.map_or_default(|before| values(before, option));
         Self {
             id: option.get_id().to_string(),
             name: format!("--{}", option.get_long().unwrap_or_default()),

@@ -72,7 +72,7 @@ fn add_followed(blocks: &mut Vec<Block>, changes: &[HistoryEvent], detail: Detai
 
     let summary = if detail >= DetailLevel::All { blocks.pop() } else { None };
     for HistoryEvent { at, record, details, .. } in changes {
-        let name = record.as_ref().map(RecordIdentity::name_and_type).unwrap_or_default();
+        let name = record.as_ref().map_or_default(RecordIdentity::name_and_type);
         let change = Style::Good.paint(details.sentence(*at));
         blocks.push(Block::Text(format!("{name}: {change} (unlisted)")));
     }

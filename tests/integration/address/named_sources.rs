@@ -172,5 +172,5 @@ async fn a_source_can_refuse_private_addresses() {
     let lab = lab("192.168.1.3 fd7a:115c:a1e0::3").await;
     lab.run(&with_file(&lab, &format!("{RECORDS}\nsources.lan.allow_private = false")), &[]).await;
     assert_eq!(addresses(&lab, "home"), ["203.0.113.7"]);
-    assert!(addresses(&lab, "lan").is_empty());
+    assert_eq!(addresses(&lab, "lan"), [""; 0]);
 }

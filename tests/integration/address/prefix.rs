@@ -48,7 +48,7 @@ async fn does_not_publish_this_machines_address_if_only_the_prefix_is_agreed() {
     let records = [PRINTER, "cloudflare:example.org:AAAA:home"];
     lab.update(&records, &[&["--panel", "3"], TEMPORARY.as_slice()].concat()).await.exits(75);
     assert_eq!(contents(&lab, "printer"), ["2001:db8:0:1103::1234"]);
-    assert!(contents(&lab, "home").is_empty());
+    assert_eq!(contents(&lab, "home"), [""; 0]);
 }
 
 #[dynflare_testkit::test]

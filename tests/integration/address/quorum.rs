@@ -106,7 +106,7 @@ async fn writes_nothing_without_a_majority_and_reports_why() {
         ran.stderr
     );
     assert!(ran.stderr.ends_with("the record was not changed\n"), "{}", ran.stderr);
-    assert!(lab.cloudflare.writes().is_empty());
+    assert_eq!(lab.cloudflare.writes(), []);
 }
 
 #[dynflare_testkit::test]
@@ -158,7 +158,7 @@ async fn too_few_operators_for_the_quorum_is_a_configuration_error() {
         "{}",
         ran.stderr
     );
-    assert!(lab.cloudflare.log().is_empty());
+    assert_eq!(lab.cloudflare.log(), []);
 }
 
 #[dynflare_testkit::test]
@@ -176,7 +176,7 @@ async fn detect_shows_the_result_and_each_answer_on_request() {
     // The width of the column depends on the measured times.
     let is_dissent = |row: &str| row.split_whitespace().rev().take(2).eq(["198.51.100.66", "ms"]);
     assert!(ran.stdout.starts_with(expected) && ran.stdout.lines().any(is_dissent), "{ran:?}");
-    assert!(lab.cloudflare.log().is_empty());
+    assert_eq!(lab.cloudflare.log(), []);
 }
 
 #[dynflare_testkit::test]
@@ -188,5 +188,5 @@ async fn ignores_what_the_resolver_returns_for_the_name() {
     for _ in 0..3 {
         lab.update(&["cloudflare:localhost:A:@"], &[]).await.exits(0).says("");
     }
-    assert!(lab.cloudflare.writes().is_empty());
+    assert_eq!(lab.cloudflare.writes(), []);
 }

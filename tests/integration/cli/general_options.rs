@@ -67,7 +67,7 @@ async fn every_general_option_has_its_effect() {
     }
 
     assert!(output(&lab, HOME, "update --dry-run").await.contains("1 hostname will change"));
-    assert!(lab.cloudflare.writes().is_empty());
+    assert_eq!(lab.cloudflare.writes(), []);
     assert_eq!(output(&lab, HOME, "update --quiet").await, "");
     assert_eq!(lab.cloudflare.contents("example.org", "home.example.org", "A"), ["203.0.113.7"]);
 

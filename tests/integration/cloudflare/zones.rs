@@ -200,7 +200,7 @@ async fn a_later_round_finds_a_zone_that_has_moved_to_another_account() {
         assert_eq!(find().await, old);
 
         let new = setting.fake.add_zone(FakeZone::new("example.org").account("Another Account"));
-        tokio::time::advance(Duration::from_secs(5 * 60)).await;
+        tokio::time::advance(Duration::from_mins(5)).await;
 
         assert_eq!([find().await, find().await], [new.clone(), new]);
         assert_eq!(setting.fake.log().len(), 2, "the new answer is kept, too");
@@ -232,5 +232,5 @@ async fn deletes_records_that_were_created_in_the_wrong_zone() {
             assert!(fault.hint.is_some_and(|hint| hint.starts_with("set `zone_id`")));
         }
     }
-    assert!(setting.fake.records("example.com").is_empty());
+    assert_eq!(setting.fake.records("example.com"), []);
 }

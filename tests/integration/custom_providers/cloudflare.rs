@@ -415,7 +415,7 @@ async fn gateway_locations_and_access_groups_keep_entries_that_are_no_single_add
 
     let access = world("cloudflare-access", &[]).await;
     let admins = key("admins", A);
-    assert!(access.values("admins", &admins).await.is_empty());
+    assert_eq!(access.values("admins", &admins).await, [""; 0]);
     access.put("admins", &admins, &["203.0.113.7"]).await.expect("the address is added");
     access.put("admins", &admins, &["203.0.113.8"]).await.expect("the value is replaced");
     let group =
@@ -428,7 +428,7 @@ async fn gateway_locations_and_access_groups_keep_entries_that_are_no_single_add
     assert_eq!(group["require"], json!([{ "email_domain": { "domain": "example.org" } }]));
     assert_eq!(group["is_default"], json!([{ "everyone": {} }]), "it stays a default group");
     access.put("admins", &admins, &[]).await.expect("the record is deleted");
-    assert!(access.values("admins", &admins).await.is_empty());
+    assert_eq!(access.values("admins", &admins).await, [""; 0]);
 }
 
 #[dynflare_testkit::test]

@@ -52,7 +52,7 @@ async fn has_a_new_address_that_the_provider_already_had() {
     daemon.signal(Signal::USR1);
 
     daemon.says("203.0.113.7 -> 203.0.113.8").await;
-    assert!(daemon.lab.cloudflare.writes().is_empty());
+    assert_eq!(daemon.lab.cloudflare.writes(), []);
 }
 
 #[dynflare_testkit::test]

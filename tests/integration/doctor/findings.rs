@@ -45,7 +45,7 @@ async fn reports_ok_for_every_subject_if_everything_works_and_writes_nothing() {
         "{}",
         ran.stdout
     );
-    assert!(lab.cloudflare.writes().is_empty());
+    assert_eq!(lab.cloudflare.writes(), []);
     assert!(!lab.folder.path().join("state").exists(), "doctor creates no state directory");
 }
 
@@ -88,7 +88,7 @@ async fn shows_a_pending_update_without_applying_it() {
     let record = "note: record: home.example.org A at cloudflare: pending change: 203.0.113.7 -> \
                   203.0.113.8";
     assert_eq!(about(&ran, "record"), [record]);
-    assert!(lab.cloudflare.writes().is_empty());
+    assert_eq!(lab.cloudflare.writes(), []);
 }
 
 #[dynflare_testkit::test]
@@ -319,7 +319,7 @@ async fn reports_a_configuration_error_and_still_runs_the_other_checks() {
     );
     assert!(about(&ran, "sources")[0].starts_with("ok:"), "{}", ran.stdout);
     assert!(about(&ran, "record")[0].starts_with("note:"), "{}", ran.stdout);
-    assert!(lab.cloudflare.log().is_empty());
+    assert_eq!(lab.cloudflare.log(), []);
     assert!(!ran.stdout.contains(SAFE_FILES), "not all secrets were checked: {}", ran.stdout);
     // An invalid setting: the sources that may be asked are unknown, so none is asked.
     let asked: usize =

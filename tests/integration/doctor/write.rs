@@ -27,7 +27,7 @@ async fn writes_nothing_without_consent() {
     let lab = lab().await;
     let ran = lab.run(RECORD, &["doctor", "--write"]).await.exits(2);
     assert!(ran.stderr.contains("add `--yes`"), "{}", ran.stderr);
-    assert!(lab.cloudflare.log().is_empty());
+    assert_eq!(lab.cloudflare.log(), []);
 }
 
 #[dynflare_testkit::test]
@@ -51,7 +51,7 @@ async fn deletes_the_record_of_a_killed_test() {
     let lab = lab().await;
     lab.cloudflare.add_record(ZONE, FakeRecord::new("A", NAME, "192.0.2.2").comment("dynflare"));
     assert_eq!(report(&lab.run(RECORD, &WRITE).await.exits(0)), PASSED);
-    assert!(lab.cloudflare.records(ZONE).is_empty());
+    assert_eq!(lab.cloudflare.records(ZONE), []);
 }
 
 #[dynflare_testkit::test]
@@ -89,7 +89,7 @@ async fn says_that_a_provider_cannot_create_names() {
         report(&ran),
         "duckdns: not tested, because the provider cannot create and delete hostnames"
     );
-    assert!(lab.cloudflare.log().is_empty());
+    assert_eq!(lab.cloudflare.log(), []);
 }
 
 #[dynflare_testkit::test]
@@ -113,7 +113,7 @@ async fn deletes_the_record_after_an_interruption() {
     process.set(doctor.id()).expect("it is set once");
     let ran = doctor.finish().await.exits(1);
     assert_eq!(report(&ran), "cloudflare: prepare ok, create ok, interrupted, delete ok");
-    assert!(lab.cloudflare.records(ZONE).is_empty());
+    assert_eq!(lab.cloudflare.records(ZONE), []);
 }
 
 #[dynflare_testkit::test]

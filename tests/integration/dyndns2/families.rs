@@ -41,7 +41,7 @@ impl Records {
         let query = request.uri().query().unwrap_or_default().as_bytes();
         let value = |key: &str| {
             let found = form_urlencoded::parse(query).find(|(name, _)| name == key);
-            found.map(|(_, value)| value.into_owned()).unwrap_or_default()
+            found.map_or_default(|(_, value)| value.into_owned())
         };
         let (myip, myipv6) = (value("myip"), value("myipv6"));
         let parsed: Result<Vec<IpAddr>, _> = match kind {

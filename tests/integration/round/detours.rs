@@ -93,7 +93,7 @@ async fn the_records_keep_their_addresses_while_a_vpn_is_on() {
                  VPN, or set `allow_vpn = true` if visitors should connect to that address; to \
                  keep the VPN, define an uplink for the normal interface"
             );
-            assert!(warnings(finished).is_empty());
+            assert_eq!(warnings(finished), [""; 0]);
         }
         assert_eq!(account.contents(HOME), OWN);
         let ended = both(Play { memory: second.saved_state, ..Play::new(&account) }).await;
@@ -108,7 +108,7 @@ async fn an_allowed_vpn_is_published_without_a_warning() {
     play.review.allow_vpn = true;
     let finished = both(play).await;
     assert_eq!(account.contents(HOME), [EXIT, EXIT_V6]);
-    assert!(warnings(&finished).is_empty());
+    assert_eq!(warnings(&finished), [""; 0]);
 }
 
 #[dynflare_testkit::test(start_paused)]
@@ -311,7 +311,7 @@ async fn a_new_hostname_does_not_get_the_address_of_a_new_vpn() {
         state = finished.saved_state;
     }
     assert_eq!(account.contents(HOME), [OWN[1]]);
-    assert!(account.contents(NEW).is_empty());
+    assert_eq!(account.contents(NEW), [""; 0]);
 }
 
 #[dynflare_testkit::test(start_paused)]

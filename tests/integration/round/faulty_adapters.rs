@@ -63,7 +63,7 @@ async fn a_change_without_a_result_is_unconfirmed() {
     account.writing("example.org", &[Write::Forgotten]);
     let finished = Play::new(&account).records(&two_zones()).await;
     assert_eq!(outcomes(&finished), ["unconfirmed", "changed"]);
-    assert!(account.contents("home.example.org").is_empty());
+    assert_eq!(account.contents("home.example.org"), [""; 0]);
 }
 
 #[dynflare_testkit::test]
@@ -108,7 +108,7 @@ async fn does_not_wait_for_a_slow_provider_and_reports_its_result_later() {
     Play { late: Some(late), ..Play::new(&account) }.records(&home).await;
     drop(later);
     sleep(Duration::from_secs(100)).await;
-    assert!(account.contents("home.example.org").is_empty());
+    assert_eq!(account.contents("home.example.org"), [""; 0]);
 }
 
 #[dynflare_testkit::test(start_paused)]
@@ -119,5 +119,5 @@ async fn a_cancelled_round_writes_nothing_afterwards() {
     assert!(timeout(Duration::from_secs(30), round).await.is_err());
     assert_eq!(account.held().written, 1, "the write had begun");
     sleep(Duration::from_secs(60)).await;
-    assert!(account.contents("home.example.org").is_empty());
+    assert_eq!(account.contents("home.example.org"), [""; 0]);
 }

@@ -43,7 +43,7 @@ async fn does_not_examine_names_with_records() {
     let account = holding(RecordType::A, "203.0.113.1");
     let finished = Play::new(&account).sets(&both()[..1]).await;
     assert_eq!(outcomes(&finished), ["changed"]);
-    assert!(account.held().examined.is_empty());
+    assert_eq!(account.held().examined, []);
 }
 
 #[dynflare_testkit::test(start_paused)]

@@ -214,7 +214,7 @@ async fn notes_that_an_unknown_address_of_the_other_family_is_replaced() {
     assert!(matches!(finished.records[0].notes.as_slice(), [PlanNote::Replaces(_)]));
     let adapter = Scripted::default();
     let finished = round(&adapter, &home(), SavedState::default(), NOW).await;
-    assert!(finished.records[0].notes.is_empty());
+    assert_eq!(finished.records[0].notes, []);
 }
 
 #[dynflare_testkit::test(start_paused)]
@@ -535,7 +535,7 @@ async fn ignores_the_name_servers_for_a_name_that_they_do_not_publish() {
     let finished =
         Play { name_servers, ..play(first, NOW.plus(3600)) }.pushes(&home(), adapter.clone()).await;
     assert_eq!((outcomes(&finished), adapter.calls().len()), (vec!["unchanged"], 1));
-    assert!(finished.records[0].notes.is_empty());
+    assert_eq!(finished.records[0].notes, []);
 }
 
 #[dynflare_testkit::test(start_paused)]

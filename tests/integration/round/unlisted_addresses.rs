@@ -40,8 +40,8 @@ async fn an_address_is_only_noted_if_every_answer_with_ours_has_it() {
     assert_eq!(unlisted(&[&[NEW, FURTHER], &[NEW, FURTHER]]).await, [FURTHER]);
     assert_eq!(unlisted(&[&[OLD], &[NEW, FURTHER]]).await, [FURTHER]);
 
-    assert!(unlisted(&[&[NEW, FURTHER], &[NEW]]).await.is_empty());
-    assert!(unlisted(&[&[OLD, FURTHER], &[NEW]]).await.is_empty());
+    assert_eq!(unlisted(&[&[NEW, FURTHER], &[NEW]]).await, [""; 0]);
+    assert_eq!(unlisted(&[&[OLD, FURTHER], &[NEW]]).await, [""; 0]);
 }
 
 #[dynflare_testkit::test(start_paused)]

@@ -98,5 +98,5 @@ async fn neither_leaves_nor_selects_an_uplink_with_contradictory_answers() {
     let account = Account::default();
     let finished = round(play(&account, SavedState::default(), split)).await;
     assert_eq!((outcomes(&finished), followed(&finished.saved_state)), (vec!["not-agreed"], None));
-    assert!(account.contents(HOME).is_empty());
+    assert_eq!(account.contents(HOME), [""; 0]);
 }

@@ -292,7 +292,7 @@ async fn disconnects_clients_that_send_nothing() {
         let mut rest = Vec::new();
         // The server closes the connection after a timeout, which frees the slot.
         let _ = stream.read_to_end(&mut rest).await;
-        assert!(rest.is_empty());
+        assert_eq!(rest, b"");
     }
     assert!(ask(folder.path(), ControlRequest::Status).await.is_ok());
 }

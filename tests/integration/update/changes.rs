@@ -47,7 +47,7 @@ async fn never_writes_a_proxied_record_whose_address_is_correct() {
     for _ in 0..20 {
         lab.update(&["cloudflare:example.org:A:home"], &[]).await.exits(0).says("").warns("");
     }
-    assert!(lab.cloudflare.writes().is_empty());
+    assert_eq!(lab.cloudflare.writes(), []);
 }
 
 #[dynflare_testkit::test]
@@ -65,7 +65,7 @@ async fn dry_run_and_plan_only_read() {
          to apply them, run the same command with `update` instead of `plan`\n",
     );
     lab.update(&records, &["--dry-run"]).await.exits(0);
-    assert!(lab.cloudflare.writes().is_empty());
+    assert_eq!(lab.cloudflare.writes(), []);
     lab.update(&records, &[]).await.exits(0);
     lab.update(&records, &["plan"])
         .await

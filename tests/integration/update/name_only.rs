@@ -121,7 +121,7 @@ async fn a_name_outside_the_zones_of_the_account_is_an_error() {
     let lab = world().await;
     let ran = lab.run("", &["home.example.com"]).await.exits(1);
     assert!(ran.stderr.contains("the token has no access to this domain, only to"), "{ran:?}");
-    assert!(lab.cloudflare.writes().is_empty());
+    assert_eq!(lab.cloudflare.writes(), []);
 }
 
 #[dynflare_testkit::test]

@@ -165,7 +165,7 @@ async fn an_upgrade_changes_no_record_but_later_changes_are_applied() {
         let ran = run(&lab, &[], "proxied=true").await.exits(0).says("");
         assert!(ran.stderr.contains("the proxy is off at the provider"), "{ran:?}");
     }
-    assert!(lab.cloudflare.writes().is_empty());
+    assert_eq!(lab.cloudflare.writes(), []);
     run(&lab, &[], "ttl=120").await.exits(0);
     assert_eq!(current(&lab).ttl, 120);
 }

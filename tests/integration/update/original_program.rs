@@ -55,7 +55,7 @@ async fn the_original_arguments_and_variables_work() {
         run(&lab, &[records], &["-dry", "-cloudflare-email", EMAIL, "-cloudflare-api-key", KEY])
             .await;
     dry.exits(0);
-    assert!(lab.cloudflare.writes().is_empty());
+    assert_eq!(lab.cloudflare.writes(), []);
     run(&lab, &[records, ("CLOUDFLARE_EMAIL", EMAIL), ("CLOUDFLARE_API_KEY", KEY)], &[])
         .await
         .exits(0);

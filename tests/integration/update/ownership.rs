@@ -92,7 +92,7 @@ async fn refuses_to_create_a_second_spf_record_next_to_an_unmanaged_one() {
          into its comment, or delete it\n\
          the record was not changed\n",
     );
-    assert!(lab.cloudflare.writes().is_empty());
+    assert_eq!(lab.cloudflare.writes(), []);
     lab.cloudflare.remove_record(&id);
     lab.cloudflare.add_record(
         "example.org",
@@ -108,7 +108,7 @@ async fn rejects_a_comment_without_the_mark_of_dynflare() {
     let lab = world(vec![]).await;
     let ran = lab.update(&["cloudflare:example.org:A:home?comment=my%20house"], &[]).await.exits(2);
     assert!(ran.stderr.contains("the comment must contain `dynflare`"), "{}", ran.stderr);
-    assert!(lab.cloudflare.log().is_empty());
+    assert_eq!(lab.cloudflare.log(), []);
 }
 
 #[dynflare_testkit::test]
@@ -169,7 +169,7 @@ async fn refuses_to_choose_between_several_unmanaged_records_and_lists_them() {
          the record to update\n\
          the record was not changed\n",
     );
-    assert!(lab.cloudflare.writes().is_empty());
+    assert_eq!(lab.cloudflare.writes(), []);
 }
 
 #[dynflare_testkit::test]
@@ -233,7 +233,7 @@ async fn the_parking_page_of_cloudflares_registrar_is_turned_off_instead_of_dele
 
     let ran = lab.update(&["cloudflare:example.org:A:@"], &[]).await.exits(1);
     assert!(ran.stderr.contains("hint: turn off the parking page in the settings"), "{ran:?}");
-    assert!(lab.cloudflare.writes().is_empty());
+    assert_eq!(lab.cloudflare.writes(), []);
 }
 
 #[dynflare_testkit::test]

@@ -67,7 +67,7 @@ async fn only_paused_records_need_no_request_and_do_not_fail() {
     lab.update(&[HOME], &[]).await.exits(1);
     lab.cloudflare.clear_log();
     lab.update(&[PAUSED], &[]).await.exits(0).says("").warns("");
-    assert!(lab.cloudflare.log().is_empty());
+    assert_eq!(lab.cloudflare.log(), []);
     let status = lab.update(&[PAUSED], &["status"]).await.exits(0).stdout;
     assert!(status.starts_with("1 hostname paused") && !status.contains("failing"), "{status}");
 }
@@ -103,7 +103,7 @@ async fn a_paused_record_outlasts_the_daemon_and_is_still_managed_afterwards() {
         "{status}"
     );
     daemon.asked(&["status", "--check"]).await.exits(0);
-    assert!(daemon.lab.cloudflare.log().is_empty());
+    assert_eq!(daemon.lab.cloudflare.log(), []);
 
     // Only the saved state proves that Dynflare has created its value, and may delete it.
     daemon

@@ -177,7 +177,7 @@ async fn accepts_an_unchanged_response_if_the_saved_state_is_missing() {
     assert!(ran.stdout.contains("home.example.org A: up to date (203.0.113.7)"), "{ran:?}");
     assert_eq!(world.targets().len(), 2);
     world.run(HOME).await.exits(0);
-    assert!(world.targets().is_empty());
+    assert_eq!(world.targets(), [""; 0]);
 }
 
 #[dynflare_testkit::test]
@@ -190,7 +190,7 @@ async fn sends_the_address_again_after_the_account_moved_to_another_server() {
     assert_eq!(moved.server.address("home.example.org"), "203.0.113.7");
     assert_eq!(moved.targets().len(), 1);
     moved.run(HOME).await.exits(0);
-    assert!(moved.targets().is_empty());
+    assert_eq!(moved.targets(), [""; 0]);
 }
 
 #[dynflare_testkit::test]
@@ -461,7 +461,7 @@ async fn an_update_without_a_response_is_unconfirmed_and_repeated_by_the_next_ru
     world.run(HOME).await.exits(0);
     assert_eq!(world.targets(), ["/nic/update?hostname=home.example.org&myip=203.0.113.7"]);
     world.run(HOME).await.exits(0);
-    assert!(world.targets().is_empty());
+    assert_eq!(world.targets(), [""; 0]);
 }
 
 #[dynflare_testkit::test]
@@ -476,7 +476,7 @@ async fn keeps_the_providers_minimum_interval_between_updates() {
         ran.stderr.contains("the provider requires 300 s between two updates; nothing was sent"),
         "{ran:?}"
     );
-    assert!(world.targets().is_empty());
+    assert_eq!(world.targets(), [""; 0]);
     world.ages(300);
     world.run(records).await.exits(0);
     assert_eq!(world.targets().len(), 1);
@@ -519,7 +519,7 @@ async fn plan_shows_what_would_be_sent_and_sends_nothing() {
     let world = WriteOnlyLab::new().await;
     let ran = world.run_as(HOME, PASSWORD, &["plan"]).await.exits(4);
     assert!(ran.stdout.contains("home.example.org A: set to 203.0.113.7"), "{ran:?}");
-    assert!(world.targets().is_empty());
+    assert_eq!(world.targets(), [""; 0]);
 }
 
 /// A configuration that defines its own provider.
@@ -603,7 +603,7 @@ async fn names_an_invalid_key_of_a_provider_definition_before_sending_a_request(
         "{}",
         delete.stderr
     );
-    assert!(world.targets().is_empty());
+    assert_eq!(world.targets(), [""; 0]);
 }
 
 #[dynflare_testkit::test]

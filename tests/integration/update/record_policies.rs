@@ -33,7 +33,7 @@ async fn deletes_a_record_without_an_address_after_the_grace_period_if_configure
     let now = format!("{delete}\nno_address_grace = \"0s\"");
     let gone = run(&lab, &now, &[]).await.exits(0).warns("");
     assert_eq!(gone.stdout, "home.example.org A: deleted 203.0.113.7\n");
-    assert!(contents(&lab).is_empty());
+    assert_eq!(contents(&lab), [""; 0]);
     lab.folder.file("address", "203.0.113.8\n");
     run(&lab, &now, &[]).await.exits(0);
     assert_eq!(contents(&lab), ["203.0.113.8"]);
@@ -44,7 +44,7 @@ async fn reports_a_published_address_that_no_longer_exists_once_and_keeps_it_in_
     let lab = world().await;
     let both = "records = [\"cloudflare:example.org:A+AAAA:home\"]\nno_address_grace = \"0s\"";
     run(&lab, both, &[]).await.exits(0).warns("");
-    assert!(lab.cloudflare.contents("example.org", "home.example.org", "AAAA").is_empty());
+    assert_eq!(lab.cloudflare.contents("example.org", "home.example.org", "AAAA"), [""; 0]);
     lab.folder.file("address", "203.0.113.7\n2001:db8::7\n");
     run(&lab, both, &[]).await.exits(0).warns("");
     lab.folder.file("address", "203.0.113.7\n");
@@ -113,7 +113,7 @@ async fn a_record_can_override_on_no_address() {
     lab.folder.file("address", "");
     run(&lab, more, &[]).await.exits(75);
     assert_eq!(contents(&lab), ["203.0.113.7"]);
-    assert!(lab.cloudflare.contents("example.org", "other.example.org", "A").is_empty());
+    assert_eq!(lab.cloudflare.contents("example.org", "other.example.org", "A"), [""; 0]);
 }
 
 #[dynflare_testkit::test]
@@ -149,7 +149,7 @@ async fn rejects_invalid_policies_before_sending_any_request() {
         let lab = world().await;
         let ran = run(&lab, more, &[]).await.exits(2);
         assert!(ran.stderr.contains(message), "{}", ran.stderr);
-        assert!(lab.cloudflare.log().is_empty());
+        assert_eq!(lab.cloudflare.log(), []);
     }
     let lab = world().await;
     let text = lab

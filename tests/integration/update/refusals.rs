@@ -132,7 +132,7 @@ async fn a_deleted_name_does_not_stop_the_others() {
     update(&lab, &provider.duck_dns()).await.exits(1);
     assert_eq!(provider.take_requests(), ["office", "home"], "a new address does not wait");
     update(&lab, &provider.duck_dns()).await.exits(1);
-    assert!(provider.take_requests().is_empty());
+    assert_eq!(provider.take_requests(), [""; 0]);
 }
 
 #[dynflare_testkit::test]
@@ -186,8 +186,9 @@ async fn an_explained_refusal_is_only_retried_if_the_credentials_have_worked() {
     );
     let ran = update(&lab, &settings("other token")).await.exits(1);
     assert!(ran.stderr.contains("no further attempt until you fix this"), "{ran:?}");
-    assert!(
-        retry_times(&lab, &provider, &settings("other token"), (500 * HOUR, 1)).await.is_empty()
+    assert_eq!(
+        retry_times(&lab, &provider, &settings("other token"), (500 * HOUR, 1)).await,
+        [0_u64; 0]
     );
 }
 
@@ -293,7 +294,7 @@ async fn a_kick_sends_nothing_while_the_provider_has_asked_to_wait() {
     daemon.signal(Signal::USR1);
     let status = daemon.shows("203.0.113.8").await;
     assert!(status.contains("too many requests") && !status.contains("up to date"), "{status}");
-    assert!(daemon.lab.cloudflare.log().is_empty());
+    assert_eq!(daemon.lab.cloudflare.log(), []);
     daemon.stop().await;
 }
 

@@ -46,7 +46,7 @@ async fn reports_a_write_with_an_unknown_result_as_unconfirmed() {
         "{}",
         ran.stderr
     );
-    assert!(contents(&lab).is_empty());
+    assert_eq!(contents(&lab), [""; 0]);
 }
 
 #[dynflare_testkit::test]

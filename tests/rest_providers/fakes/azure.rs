@@ -201,7 +201,7 @@ async fn fills_an_empty_rrset_and_keeps_its_attributes() {
         .await;
         let key = key(NAME, RecordType::A);
         let empty = world.get(&key).await;
-        assert!(empty.values.is_empty());
+        assert_eq!(empty.values, [""; 0]);
         world
             .put(&key, &["192.0.2.1"], enforced_ttl.or(empty.ttl).expect("a TTL"))
             .await

@@ -148,7 +148,7 @@ fn apply(store: &mut Store, asked: &Asked, name: &str, there: &[FakeRecord]) -> 
         .filter(|zone| at.ends_with(&zone.name))
         .max_by_key(|zone| zone.name.len());
     let zone = zone.map_or_else(String::new, |zone| zone.name.clone());
-    let extra = there.first().map(|record| record.extra.clone()).unwrap_or_default();
+    let extra = there.first().map_or_default(|record| record.extra.clone());
     let targets = endpoint["targets"].as_array().into_iter().flatten();
     // external-dns skips an endpoint with an invalid target.
     let new: Option<Vec<FakeRecord>> = targets

@@ -20,10 +20,8 @@ fn records_in(asked: &Asked, ttl: u32) -> Vec<FakeRecord> {
     let records = asked.json["resource_records"].as_array().into_iter().flatten();
     let records = records.filter_map(|record| {
         let meta = &record["meta"];
-        let line = meta
-            .get("countries")
-            .map(|countries| format!("countries {countries}"))
-            .unwrap_or_default();
+        let line =
+            meta.get("countries").map_or_default(|countries| format!("countries {countries}"));
         let extra = meta.get("notes").map_or(Value::Null, |notes| json!({ "notes": notes }));
         let (value, is_disabled) =
             (record["content"][0].as_str()?.to_owned(), record["enabled"] == false);

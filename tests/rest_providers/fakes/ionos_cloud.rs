@@ -98,7 +98,7 @@ impl Fake for IonosCloud {
             }
             ("GET", ["records"]) => {
                 let zone = store.zone(asked.asks("filter.zoneId").unwrap_or_default());
-                let zone = zone.map(|zone| zone.name.clone()).unwrap_or_default();
+                let zone = zone.map_or_default(|zone| zone.name.clone());
                 let records =
                     store.of(&zone, None, asked.asks("filter.type")).into_iter().map(shown);
                 let mut records: Vec<Value> = records.collect();

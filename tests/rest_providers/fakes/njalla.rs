@@ -50,7 +50,7 @@ impl Fake for Njalla {
 
     fn answer(&self, store: &mut Store, asked: &Asked) -> Reply {
         assert_eq!((asked.method.as_str(), asked.path.as_str()), ("POST", "/"));
-        let id = asked.json["params"]["id"].as_u64().map(|id| id.to_string()).unwrap_or_default();
+        let id = asked.json["params"]["id"].as_u64().map_or_default(|id| id.to_string());
         let zone = asked.text("/params/domain");
         let is_there = store.zones.iter().any(|there| there.name == zone);
         match asked.text("/method") {

@@ -22,8 +22,7 @@ fn records_in(asked: &Asked, ttl: u32) -> Vec<FakeRecord> {
     let answers = asked.json["answers"].as_array().into_iter().flatten();
     let records = answers.filter_map(|answer| {
         let meta = &answer["meta"];
-        let line =
-            meta.get("country").map(|country| format!("country {country}")).unwrap_or_default();
+        let line = meta.get("country").map_or_default(|country| format!("country {country}"));
         let extra = meta.get("note").map_or(Value::Null, |note| json!({ "note": note }));
         let value = answer["answer"][0].as_str()?.to_owned();
         let is_disabled = meta["up"] == false;

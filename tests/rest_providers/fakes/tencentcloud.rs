@@ -108,7 +108,7 @@ impl Fake for Tencentcloud {
         let unicode = |name: &str| name.replace("xn--bcher-kva", "bücher");
         let zone = asked.text("/Domain").replace("bücher", "xn--bcher-kva");
         let is_there = store.zones.iter().any(|there| there.name == zone);
-        let id = asked.json["RecordId"].as_u64().map(|id| id.to_string()).unwrap_or_default();
+        let id = asked.json["RecordId"].as_u64().map_or_default(|id| id.to_string());
         let ttl = asked.ttl("/TTL").unwrap_or(600);
         let action = asked.header("x-tc-action").unwrap_or_default();
         match action {

@@ -12,9 +12,7 @@ const PASSWORD: &str = "s3cr3t-password";
 
 fn request(asked: &Asked) -> Value {
     let request = asked.field("request").unwrap_or_default();
-    serde_json::from_str::<Value>(request)
-        .map(|request| request["request"].clone())
-        .unwrap_or_default()
+    serde_json::from_str::<Value>(request).map_or_default(|request| request["request"].clone())
 }
 
 fn response(code: u32, result: &str, data: &Value) -> Reply {

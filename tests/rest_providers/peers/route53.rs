@@ -45,7 +45,7 @@ async fn changes_records_with_signed_requests() {
     assert_eq!(zone(by_id.as_ref(), None).await.name, found.name);
     assert_eq!(get(by_id.as_ref(), "home.example.org", Aaaa).await.values, ["2001:db8::1"]);
     put(adapter, ("home.example.org", A), &[], 60).await.expect("the record is deleted");
-    assert!(get(adapter, "home.example.org", A).await.values.is_empty());
+    assert_eq!(get(adapter, "home.example.org", A).await.values, [""; 0]);
     assert_eq!(
         get(adapter, "home.example.org", Aaaa).await.values,
         ["2001:db8::1"],

@@ -38,5 +38,5 @@ async fn a_missing_aaaa_record_is_no_failure_on_a_machine_without_ipv6() {
     let with_hosts = ["unshare", "-m", "sh", "-c", mount, hosts.to_str().expect("UTF-8")];
     lab.command(&config, &[]).behind(with_hosts).run().await.exits(0);
     assert_eq!(lab.cloudflare.contents("example.org", "home.example.org", "A"), ["203.0.113.7"]);
-    assert!(lab.cloudflare.contents("example.org", "home.example.org", "AAAA").is_empty());
+    assert_eq!(lab.cloudflare.contents("example.org", "home.example.org", "AAAA"), [""; 0]);
 }

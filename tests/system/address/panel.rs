@@ -155,5 +155,5 @@ async fn writes_nothing_if_three_of_five_operators_are_down_or_disagree() {
             assert_eq!(world.contents(), ["203.0.113.5"], "{set:?} {ill:?}: {}", output.text());
         }
     }
-    assert!(world.fake.writes().is_empty());
+    assert_eq!(world.fake.writes(), []);
 }

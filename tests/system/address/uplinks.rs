@@ -185,7 +185,7 @@ async fn contacts_the_provider_over_the_uplink_only_if_configured() {
     let record = "\"cloudflare:example.com:A:lte?uplink=lte\"";
     let output = site.run("update", record, &BOTH.replace("provider_calls = true", ""));
     assert_ne!(output.code, 0, "{}", output.text());
-    assert!(site.contents("lte").is_empty());
+    assert_eq!(site.contents("lte"), [""; 0]);
     site.run("update", record, BOTH).exits(0);
     assert_eq!(site.contents("lte"), [LTE]);
 }
@@ -220,7 +220,7 @@ async fn an_unavailable_uplink_fails_and_does_not_use_another_one() {
         let output =
             site.run("update", "\"cloudflare:example.com:A:w?uplink=w\"", &uplinks).exits(3);
         assert!(output.text().contains("cannot connect through"), "{}", output.text());
-        assert!(site.contents("w").is_empty());
+        assert_eq!(site.contents("w"), [""; 0]);
     }
     // The same applies to an existing uplink without a connection.
     site.fake.add_record(

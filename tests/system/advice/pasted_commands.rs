@@ -86,7 +86,7 @@ async fn deletes_a_removed_record() {
     with_both_files(async |user| {
         user.set_records(&[HOME]);
         user.follow("status", "--delete-records").await;
-        assert!(user.records("*").is_empty());
+        assert_eq!(user.records("*"), []);
     })
     .await;
 }

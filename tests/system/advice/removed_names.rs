@@ -42,7 +42,7 @@ async fn both_families_share_one_note_and_one_command() {
     assert_eq!([0, 1].map(|index| &json["other_addresses"][index]["type"]), ["A", "AAAA"]);
 
     assert_lacks(&user.follow("status", "--delete-records").await, "another job");
-    assert!(user.records("nas").is_empty());
+    assert_eq!(user.records("nas"), []);
 }
 
 #[dynflare_testkit::test]

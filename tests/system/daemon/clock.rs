@@ -80,7 +80,7 @@ async fn names_a_wrong_clock_as_the_cause_and_updates_once_it_is_set() {
     assert!(failed.contains("check this machine's clock and its time synchronisation"), "{failed}");
     let at: serde_json::Value = serde_json::from_str(&failed).expect("an object a line");
     assert!(at["at"].as_u64().is_some_and(|at| at < 86_400), "{failed}");
-    assert!(daemon.lab.cloudflare.log().is_empty());
+    assert_eq!(daemon.lab.cloudflare.log(), []);
 
     // The daemon gets no event when the clock is set, as on systems without such an event. It
     // retries by itself.

@@ -163,7 +163,7 @@ async fn labels_change_neither_foreign_nor_configured_records() {
     ] {
         assert_eq!(plan.stderr.matches(message).count(), 1, "{message}\n{}", plan.stderr);
     }
-    assert!(lab.cloudflare.writes().is_empty());
+    assert_eq!(lab.cloudflare.writes(), []);
 
     run("update").await.exits(1);
     assert_eq!(lab.cloudflare.contents("example.org", "mail.example.org", "A"), ["198.51.100.4"]);

@@ -322,7 +322,7 @@ impl Providers {
 
         let [ipv4, ipv6] = [IpAddr::is_ipv4, IpAddr::is_ipv6].map(|is_family| {
             let address = request.addresses.iter().find(|address| is_family(address));
-            address.map(IpAddr::to_string).unwrap_or_default()
+            address.map_or_default(IpAddr::to_string)
         });
         let both = format!("{ipv4},{ipv6}");
         let line = |name: &Name| match (is_refused(*name), changes.contains(name)) {

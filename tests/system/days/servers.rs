@@ -247,7 +247,7 @@ impl Servers {
             DnsBehavior::Delayed(delay) => {
                 let mut updates = self.updates.iter();
                 let last = updates.rfind(|(at, updated, _)| *updated == name && at + delay <= now);
-                Some(last.map(|(.., addresses)| addresses.clone()).unwrap_or_default())
+                Some(last.map_or_default(|(.., addresses)| addresses.clone()))
             }
             DnsBehavior::Empty => Some(Vec::new()),
             DnsBehavior::Parked => Some(vec![PARKING_ADDRESS.into()]),

@@ -19,7 +19,7 @@ async fn tests_a_provider_that_replaces_whole_sets() {
         report(&lab.run(&config, &WRITE).await.exits(0)),
         PASSED.replace("cloudflare", "rfc2136")
     );
-    assert!(server.read(NAME, "A").is_empty());
+    assert_eq!(server.read(NAME, "A"), [""; 0]);
 
     server.change(&format!("update add {NAME} 300 A 203.0.113.9\nsend\n"));
     assert_eq!(

@@ -30,7 +30,7 @@ async fn a_form_shows_that_it_is_working() {
     let home = ConfiguredUser::new().await;
     let (_daemon, visitor) = start_with_password(&home).await;
     browser.open(&format!("http://{}/login", visitor.address), json!({})).await;
-    assert!(browser.text("#working").await.is_empty());
+    assert_eq!(browser.text("#working").await, [""; 0]);
 
     browser
         .evaluate("document.forms[0].dispatchEvent(new Event('submit', { bubbles: true }))")

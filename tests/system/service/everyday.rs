@@ -170,7 +170,7 @@ fn do_all_tasks(drop_in: &str) {
          /opt/copy service repair; do :; done 2>/dev/null & } && dynflare service uninstall \
          --purge && rm /opt/copy && wait && test ! -e /etc/dynflare",
     );
-    assert!(world.cloudflare.records("example.org").is_empty());
+    assert_eq!(world.cloudflare.records("example.org"), []);
 }
 
 #[dynflare_testkit::test(multi_thread)]

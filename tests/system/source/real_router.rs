@@ -147,7 +147,7 @@ async fn a_router_decides_alone_only_if_the_user_gives_it_a_vote() {
     };
     let heard = update("witness");
     assert_ne!(heard.code, 0, "{}", heard.text());
-    assert!(fake.contents("example.com", "home.example.com", "A").is_empty());
+    assert_eq!(fake.contents("example.com", "home.example.com", "A"), [""; 0]);
     update("vote").exits(0);
     assert_eq!(fake.contents("example.com", "home.example.com", "A"), [WAN]);
 }

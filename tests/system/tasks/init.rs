@@ -49,7 +49,7 @@ async fn creates_a_working_configuration_from_arguments() {
         "{}",
         ran.stderr
     );
-    assert!(lab.cloudflare.log().is_empty());
+    assert_eq!(lab.cloudflare.log(), []);
     assert_eq!(fs::read_to_string(new.join("dynflare.toml")).expect("the configuration"), text);
     let more = ["--token-file", &token, "--name", "other", "--force"];
     init(&lab, &[&ALL[..], &more].concat(), &[]).await.exits(0);

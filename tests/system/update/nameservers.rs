@@ -35,7 +35,7 @@ async fn updates_a_record_at_every_server_and_leaves_a_current_one_unchanged() {
             "{}",
             plan.stdout
         );
-        assert!(server.read(&name, "A").is_empty());
+        assert_eq!(server.read(&name, "A"), [""; 0]);
         run(&lab, &server, &["-r", &record]).await.exits(0).warns("");
         assert_eq!(server.read(&name, "A"), ["203.0.113.7"]);
         assert_eq!(server.ttl(&name, "A"), Some(60));
@@ -110,7 +110,7 @@ async fn reports_a_wrong_key_at_every_server_and_changes_nothing() {
             "{ran:?}"
         );
         assert!(ran.stderr.contains("\n  hint: ") && !ran.stderr.contains("bm90IHRo"), "{ran:?}");
-        assert!(server.read(&format!("refused.{ZONE}"), "A").is_empty());
+        assert_eq!(server.read(&format!("refused.{ZONE}"), "A"), [""; 0]);
     }
 }
 

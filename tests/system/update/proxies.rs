@@ -63,7 +63,7 @@ async fn provider_requests_use_the_proxy_of_the_account_the_configuration_or_the
         let ran = run(&lab, &["update"], (more, account), variable).await;
         // The resolver of this machine may refuse the name, or stay silent.
         assert!(ran.stderr.contains(NAME_AT_PROXY) && ran.stderr.contains("resolve"), "{ran:?}");
-        assert!(contents(&lab).is_empty());
+        assert_eq!(contents(&lab), [""; 0]);
     }
 }
 

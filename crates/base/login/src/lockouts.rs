@@ -21,10 +21,10 @@ const FREE_ADDRESS_FAILURES: u32 = 20;
 const FIRST_LOCKOUT: Duration = Duration::from_secs(60);
 
 /// The maximum duration of a lockout.
-const MAX_LOCKOUT: Duration = Duration::from_secs(60 * 60);
+const MAX_LOCKOUT: Duration = Duration::from_hours(1);
 
 /// One failure expires after each such period without a new one.
-const FAILURE_EXPIRY: Duration = Duration::from_secs(10 * 60);
+const FAILURE_EXPIRY: Duration = Duration::from_mins(10);
 
 /// The maximum number of simultaneous password checks for one address.
 const MAX_CONCURRENT_CHECKS: u32 = 4;

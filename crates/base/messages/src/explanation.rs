@@ -52,7 +52,7 @@ impl From<&Explanation> for ProblemText {
             cause: cause.clone(),
             short_cause: short_cause.clone().filter(|short| short != cause),
             hint: hint.as_ref().map(|hint| hint.steps().to_owned()),
-            hint_details: hint.as_ref().map(|hint| hint.details().to_owned()).unwrap_or_default(),
+            hint_details: hint.as_ref().map_or_default(|hint| hint.details().to_owned()),
         }
     }
 }

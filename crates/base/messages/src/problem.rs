@@ -183,5 +183,5 @@ pub fn hint_text(hint: impl fmt::Display) -> String {
 
 /// The line with a hint below a message, including its line break. Empty without a hint.
 pub fn hint_line(hint: Option<impl fmt::Display>) -> String {
-    hint.map(|hint| format!("\n  {}", hint_text(hint))).unwrap_or_default()
+    hint.map_or_default(|hint| format!("\n  {}", hint_text(hint)))
 }

@@ -67,7 +67,7 @@ fn print_result(settings: &Settings, access: Option<&AccessReport>, output: &Out
             if !paused.is_empty() {
                 output.line(&wrap_text_to_terminal(&format!("paused: {}", join_and(&paused))));
             }
-            output.blocks(&access.map(AccessReport::blocks).unwrap_or_default());
+            output.blocks(&access.map_or_default(AccessReport::blocks));
         }
     }
     Exit::Success

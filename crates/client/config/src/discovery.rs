@@ -71,7 +71,7 @@ declare_keys! {
              `ACCOUNT:admin.example.org` only applies to one account",
     }
     grace: Duration {
-        parse: |value| value.duration(Duration::ZERO..=Duration::from_secs(7 * 24 * 60 * 60)),
+        parse: |value| value.duration(Duration::ZERO..=Duration::from_hours(7 * 24)),
         default: "10m",
         description:
             "how long an app must be stopped before its record is deleted, up to 7d (default: \

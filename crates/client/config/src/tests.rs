@@ -75,7 +75,7 @@ impl<const N: usize> Case<'_, N> {
         // The name of the directory is different in each run.
         let directory = format!("{}/", directory.path().display());
         result.map_err(|errors| {
-            assert!(!errors.is_empty());
+            assert_ne!(errors, []);
             let shorten_hint = |mut error: Diagnostic| {
                 error.problem.title = error.message().replace(&directory, "");
                 error
@@ -139,7 +139,7 @@ fn lists_the_files_that_the_settings_depend_on() {
         assert_eq!(settings.files(), [config.clone(), token.clone(), ca_file.clone()]);
     }
     let (settings, _) = good(load(&environment, &ConfigArguments::default(), SecretsToRead::None));
-    assert_eq!(settings.files(), [] as [&Path; 0]);
+    assert_eq!(settings.files(), Vec::<PathBuf>::new());
 }
 
 #[test]

@@ -26,7 +26,7 @@ impl DaemonClock {
 
     /// Converts a moment of the scheduler to a timer. Distant moments are limited to some decades.
     pub(super) fn instant_of(&self, moment: MonotonicTime) -> Instant {
-        const DECADES: Duration = Duration::from_secs(30 * 365 * 24 * 60 * 60);
+        const DECADES: Duration = Duration::from_hours(30 * 365 * 24);
         // Timers have a resolution of one millisecond and must not fire too early.
         let after = Duration::from_millis(moment.millis()).min(DECADES) + Duration::from_millis(1);
         self.start + after

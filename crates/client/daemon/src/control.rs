@@ -59,7 +59,7 @@ pub enum ControlSocketError {
     /// Another daemon uses this state directory. Both would write the same records.
     #[error(
         "already running{} with the state directory {}",
-        pid.map(|pid| format!(" (pid {pid})")).unwrap_or_default(),
+        pid.map_or_default(|pid| format!(" (pid {pid})")),
         folder.display()
     )]
     Running {

@@ -14,7 +14,7 @@ use tokio::time::{Instant, timeout, timeout_at};
 const GRACE: Duration = Duration::from_secs(1);
 
 /// The total time limit for late results. Each request has a shorter limit of its own.
-const MAX_WAIT: Duration = Duration::from_secs(900);
+const MAX_WAIT: Duration = Duration::from_mins(15);
 
 /// Receives the outcomes of records after the end of their round, once for each record. Closing the
 /// receiver cancels them.

@@ -15,7 +15,7 @@ use std::time::{Duration, SystemTime};
 const FILE_NAME: &str = "alive";
 
 /// The time between two signs.
-pub(crate) const INTERVAL: Duration = Duration::from_secs(60 * 60);
+pub(crate) const INTERVAL: Duration = Duration::from_hours(1);
 
 /// The daemon also saves its state between two signs. A run that is later than this after the last
 /// sign was another process.

@@ -14,8 +14,7 @@ pub fn problem(name: &str, kind: &str, fault: &Fault, cleaner: &Cleaner) -> Prob
 /// The same message in one line, for a log.
 pub fn log_line(name: &str, kind: &str, fault: &Fault, cleaner: &Cleaner) -> String {
     let cause = fault_cause(fault, cleaner);
-    let hint =
-        fault.hint.as_ref().map(|hint| format!("; {}", cleaner.clean(hint))).unwrap_or_default();
+    let hint = fault.hint.as_ref().map_or_default(|hint| format!("; {}", cleaner.clean(hint)));
     format!("{}: {cause}{hint}", title(name, kind, fault))
 }
 

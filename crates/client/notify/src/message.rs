@@ -253,7 +253,7 @@ impl NotificationMessage {
             "cause" => {
                 self.events.first().and_then(|event| event.details.cause()).unwrap_or("").to_owned()
             }
-            "from" => from.map(|values| values.join(",")).unwrap_or_default(),
+            "from" => from.map_or_default(|values| values.join(",")),
             "hint" => self.hint.clone().unwrap_or_default(),
             "id" => self.id.clone(),
             "kind" => self.kind.to_owned(),
@@ -262,7 +262,7 @@ impl NotificationMessage {
             "text" => self.text.clone(),
             "time" => http_date::format_utc_minutes(self.at),
             "title" => self.title.clone(),
-            "to" => to.map(|values| values.join(",")).unwrap_or_default(),
+            "to" => to.map_or_default(|values| values.join(",")),
             "type" => record.rtype,
             _ => return None,
         })

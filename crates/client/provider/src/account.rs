@@ -56,7 +56,7 @@ impl ProviderAccount {
     /// Identifies the account without revealing its credentials. The digest depends on provider,
     /// base URL, fields and salt.
     pub(super) fn digest(&self, salt: &[u8]) -> [u8; 32] {
-        let base = self.base.as_ref().map(ToString::to_string).unwrap_or_default();
+        let base = self.base.as_ref().map_or_default(ToString::to_string);
         let fields = self.fields.iter().flat_map(|(key, value)| [*key, value.expose()]);
         fingerprint([self.provider.id, &base].into_iter().chain(fields), salt)
     }

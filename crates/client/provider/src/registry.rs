@@ -80,7 +80,7 @@ impl ProviderInfo {
     /// The zones that contain all names of this provider, the usual one first. Empty if names are
     /// in the users' own zones.
     pub fn own_zones(&self) -> Vec<DomainName> {
-        update_url::builtin(self.id).map(|definition| definition.zones.clone()).unwrap_or_default()
+        update_url::builtin(self.id).map_or_default(|definition| definition.zones.clone())
     }
 
     /// When the provider was shut down, as text; `None` if it exists.

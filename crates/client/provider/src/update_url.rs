@@ -64,7 +64,7 @@ pub fn find(id: &str) -> Option<UpdateUrlDefinition> {
 
 /// What one set of credentials of this provider can update.
 pub fn credential_reach(id: &str) -> CredentialReach {
-    builtin(id).map(|definition| definition.stored.scope).unwrap_or_default()
+    builtin(id).map_or_default(|definition| definition.stored.scope)
 }
 
 /// Why one account cannot update all of these records, each with its zone if that is known. `None`

@@ -341,7 +341,7 @@ pub fn hold_reason(report: &DetectionReport) -> Option<Explanation> {
 /// reason does, and is not cleaned.
 pub fn address_warning(report: &DetectionReport) -> Option<Explanation> {
     let origin = report.uplink.as_deref().or(report.named_source.as_deref());
-    let origin = origin.map(|origin| format!(" of {origin}")).unwrap_or_default();
+    let origin = origin.map_or_default(|origin| format!(" of {origin}"));
     let subject = format!("the {} address{origin}", report.family());
     if let Some(finding) =
         report.detour.as_ref().filter(|finding| finding.decision == DetourDecision::Warn)
@@ -466,7 +466,7 @@ fn disagreement(detection: &DetectionReport, cleaner: &Cleaner) -> String {
         return cause;
     }
 
-    let prefix = detection.uplink.as_ref().map(|uplink| format!("{uplink}: ")).unwrap_or_default();
+    let prefix = detection.uplink.as_ref().map_or_default(|uplink| format!("{uplink}: "));
     prefix + &why_not_agreed(detection, cleaner)
 }
 

@@ -105,7 +105,7 @@ pub fn answer_blocks(reports: &[&DetectionReport], cleaner: &Cleaner) -> Vec<Blo
     let mut rows = Vec::new();
     for report in reports {
         for SourceReport { source, outcome, took_ms } in report.source_outcomes() {
-            let duration = took_ms.map(|duration| format!("{duration} ms")).unwrap_or_default();
+            let duration = took_ms.map_or_default(|duration| format!("{duration} ms"));
             let answer = answer_text(&outcome, cleaner);
             rows.push(vec![
                 report.label(),

@@ -228,7 +228,7 @@ impl HistoryEvent {
     ) -> String {
         let outdated = events.into_iter().filter(|event| event.has_wrong_address());
         let impacts = Self::impacts(outdated, IpVersions::Both);
-        impacts.first().map(|impact| format!("; {}", impact.sentence(now))).unwrap_or_default()
+        impacts.first().map_or_default(|impact| format!("; {}", impact.sentence(now)))
     }
 
     /// What these alarms say about the address, the worst first.

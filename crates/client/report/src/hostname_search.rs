@@ -123,7 +123,7 @@ pub(crate) fn with_host_id(record: &str, addresses: &[IpAddr]) -> String {
 
 /// Adds the option `zone_id` to an entry, if there is one.
 pub(crate) fn with_zone_id(record: &str, zone_id: Option<&str>) -> String {
-    with_options(record, &zone_id.map(|id| format!("zone_id={id}")).unwrap_or_default())
+    with_options(record, &zone_id.map_or_default(|id| format!("zone_id={id}")))
 }
 
 /// The addresses by which the user's hostnames are recognized.
@@ -359,7 +359,7 @@ pub fn adding_hint(
                 .into()
         }
         RecordListKind::File => {
-            let options = settings.map(|own| own.same_options_clause(false)).unwrap_or_default();
+            let options = settings.map_or_default(|own| own.same_options_clause(false));
             let command = format!("{condition}, run `dynflare add {words}`{options}");
             let pronoun = if count == 1 { "it" } else { "them" };
             Hint::command(command, HintAction::AddName(entries.join(" ")))

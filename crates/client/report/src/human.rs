@@ -97,7 +97,7 @@ pub fn render(
                 (StandardStream::Out, DetailLevel::Changes, event.sentence())
             }
             HistoryEventDetails::Warning { cause, hint, .. } => {
-                let record = event.record.as_ref().map(ToString::to_string).unwrap_or_default();
+                let record = event.record.as_ref().map_or_default(ToString::to_string);
                 (
                     StandardStream::Err,
                     DetailLevel::Changes,
@@ -216,7 +216,7 @@ fn agreement(record: &RecordEvent, logged: &mut LoggedAddresses) -> String {
 fn ballots(detection: &DetectionReport, cleaner: &Cleaner) -> Vec<String> {
     let line = |SourceReport { source, outcome, took_ms }: SourceReport<'_>| {
         let reply = answer_text(&outcome, cleaner);
-        let duration = took_ms.map(|duration| format!(" ({duration} ms)")).unwrap_or_default();
+        let duration = took_ms.map_or_default(|duration| format!(" ({duration} ms)"));
         format!("{}: {reply}{duration}", source.id)
     };
     let notes = detection.notes().into_iter().map(|note| cleaner.excerpt(&note));

@@ -283,8 +283,7 @@ impl NatReport {
             }
             Reachability::VpnOrProxy => {
                 let own = own_address(AddressScope::Global).filter(|own| Some(*own) != *public);
-                let own =
-                    own.map(|own| format!(", but the connection has {own}")).unwrap_or_default();
+                let own = own.map_or_default(|own| format!(", but the connection has {own}"));
                 format!(
                     "probably through a VPN or proxy: IP lookup services see {}{own}",
                     describe(*public)
@@ -434,7 +433,7 @@ mod tests {
             observation: NatObservation { family: Family::V6, ..v4.observation.clone() },
             ..v4.clone()
         };
-        assert!(lines(&[v4, no_ipv6]).is_empty());
+        assert_eq!(lines(&[v4, no_ipv6]), [""; 0]);
     }
 
     #[test]

@@ -54,10 +54,7 @@ pub fn capitalize(sentence: &str) -> String {
         return sentence.to_owned();
     }
     let mut characters = sentence.chars();
-    characters
-        .next()
-        .map(|first| first.to_uppercase().chain(characters).collect())
-        .unwrap_or_default()
+    characters.next().map_or_default(|first| first.to_uppercase().chain(characters).collect())
 }
 
 /// How long records have failed, given the seconds of each: `3 hours`, or `up to 3 hours` if they
@@ -71,7 +68,7 @@ pub fn failure_duration(durations: impl Iterator<Item = u64>) -> String {
 /// `home.example.org`, or `3 hostnames`. Empty if there is none.
 pub fn name_or_count(names: &BTreeSet<&str>) -> String {
     match names.iter().at_most_one() {
-        Ok(name) => name.map(|name| (*name).to_owned()).unwrap_or_default(),
+        Ok(name) => name.map_or_default(|name| (*name).to_owned()),
         Err(_) => pluralize(names.len(), "hostname"),
     }
 }
@@ -84,7 +81,7 @@ pub(crate) fn public_address(
     arrow: &str,
 ) -> String {
     let family = Family::of(address);
-    let uplink = uplink.map(|uplink| format!(" over {uplink}")).unwrap_or_default();
+    let uplink = uplink.map_or_default(|uplink| format!(" over {uplink}"));
     match previous {
         Some(previous) => format!("new {family} address{uplink}: {previous} {arrow} {address}"),
         None => format!("{family} address{uplink}: {address}"),
@@ -298,7 +295,7 @@ pub fn refusal_hint(refusal: &PlanRefusal, event: &RecordEvent) -> String {
     }
 
     let desired = event.desired.as_ref();
-    let mark = desired.map(|desired| desired.owner.clone()).unwrap_or_default();
+    let mark = desired.map_or_default(|desired| desired.owner.clone());
     match refusal {
         PlanRefusal::NoneOurs(observed) if observed.iter().all(|value| value.id.is_some()) => {
             format!(

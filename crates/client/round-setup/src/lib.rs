@@ -344,12 +344,12 @@ fn dns_view(account: &AccountSettings) -> DnsView {
 
 /// Loads the state of earlier runs, to save it again later.
 pub fn load_saved_state(settings: &Settings) -> LoadedState {
-    settings.state_dir.value.as_deref().map(StateFile::open).unwrap_or_default()
+    settings.state_dir.value.as_deref().map_or_default(StateFile::open)
 }
 
 /// Loads the state of earlier runs for a command that changes nothing.
 pub fn read_saved_state(settings: &Settings) -> LoadedState {
-    settings.state_dir.value.as_deref().map(state_file::load_read_only).unwrap_or_default()
+    settings.state_dir.value.as_deref().map_or_default(state_file::load_read_only)
 }
 
 /// Extends a time limit as much as the user has extended `deadline` for a slow network.

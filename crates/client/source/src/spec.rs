@@ -367,7 +367,7 @@ mod tests {
 
     #[test]
     fn a_built_in_source_that_is_named_has_no_groups() {
-        assert!(Source::parse_spec("cloudflare").expect("a source").groups.is_empty());
+        assert_eq!(Source::parse_spec("cloudflare").expect("a source").groups, []);
     }
 
     #[test]

@@ -228,7 +228,7 @@ impl DueListings {
         // Hostnames that are only counted are announced once there is room to save them.
         let note = LeftBehindNote::new(&news, Some(settings), state)
             .filter(|note| !note.records.is_empty());
-        let mut warnings = note.as_ref().map(|note| note.warnings(now)).unwrap_or_default();
+        let mut warnings = note.as_ref().map_or_default(|note| note.warnings(now));
 
         if let Some(again) = LeftBehindNote::new(&repetitions, Some(settings), state) {
             let known = |warning| HistoryEvent { novelty: EventNovelty::Known, ..warning };
@@ -270,7 +270,7 @@ impl DueListings {
 
 fn saved_findings(state: &SavedState, zone: &ZoneQuery) -> ZoneFindings {
     let found = state.unlisted().findings().find(|(other, _)| *other == zone);
-    found.map(|(_, found)| found.clone()).unwrap_or_default()
+    found.map_or_default(|(_, found)| found.clone())
 }
 
 /// Whether a hostname has been corrected since these findings, or was not among them. The user gets

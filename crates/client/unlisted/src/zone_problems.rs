@@ -75,7 +75,7 @@ pub(crate) fn note_listing(
 /// The hostnames of a zone that could not follow so far.
 pub(crate) fn failed_hostnames(state: &SavedState, zone: &ZoneQuery) -> BTreeSet<String> {
     let problem = state.problems.get(&ProblemKey::of_zone(zone));
-    problem.map(|problem| problem.hostnames.clone()).unwrap_or_default()
+    problem.map_or_default(|problem| problem.hostnames.clone())
 }
 
 /// The zones with a problem, or with hostnames that were left behind.

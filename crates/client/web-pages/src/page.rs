@@ -47,7 +47,7 @@ pub use dynflare_report::time_format::TimeFormatter;
 use dynflare_report::time_format::format_ago;
 use dynflare_report::words::capitalize;
 use itertools::Itertools as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 use overview::OverallStatus;
 use std::borrow::Cow;
 use std::net::IpAddr;
@@ -145,7 +145,7 @@ pub fn name_page(page: PageContent<'_>, account: &str, name: &str) -> PageBody {
     live_page(page, name, &main)
 }
 
-fn live_page(page: PageContent<'_>, title: &str, main: &Markup) -> PageBody {
+fn live_page(page: PageContent<'_>, title: &str, main: &Html) -> PageBody {
     PageBody {
         title: text(title),
         main: html! { div #content data-domains=(own_domains(page.status)) { (main) } },
@@ -165,7 +165,7 @@ fn own_domains(status: &DaemonStatus) -> String {
 }
 
 /// A table with the title of this ID. Each column has a class and a heading.
-fn table(title: &str, columns: &[(&str, &str)], row_groups: &[Markup]) -> Markup {
+fn table(title: &str, columns: &[(&str, &str)], row_groups: &[Html]) -> Html {
     html! {
         table role="table" aria-labelledby=(title) {
             thead role="rowgroup" {
@@ -181,23 +181,23 @@ fn table(title: &str, columns: &[(&str, &str)], row_groups: &[Markup]) -> Markup
 }
 
 /// A part of a page with its heading, which has the ID `ID-title`.
-fn section(id: &str, title: &str, content: &Markup) -> Markup {
+fn section(id: &str, title: &str, content: &Html) -> Html {
     let title_id = format!("{id}-title");
     html! { section id=(id) aria-labelledby=(title_id) { h2 id=(title_id) { (title) } (content) } }
 }
 
 /// A point in time, in the daemon's time zone. The script shows it in that of the browser.
-fn time(page: PageContent<'_>, at: Timestamp) -> Markup {
+fn time(page: PageContent<'_>, at: Timestamp) -> Html {
     let label = format!("{} {}", page.clock.format_minute(at), page.clock.format_zone(at));
     html! { span.moment { (time_element(page, at, &label)) } }
 }
 
 /// The time since an event. A tooltip shows the point in time.
-fn ago(page: PageContent<'_>, at: Timestamp) -> Markup {
+fn ago(page: PageContent<'_>, at: Timestamp) -> Html {
     time_element(page, at, &format_ago(at, page.now))
 }
 
-fn time_element(page: PageContent<'_>, at: Timestamp, label: &str) -> Markup {
+fn time_element(page: PageContent<'_>, at: Timestamp, label: &str) -> Html {
     html! {
         time datetime=(TimeFormatter::format_rfc3339(at)) title=(page.clock.format(at)) { (label) }
     }
@@ -226,7 +226,7 @@ fn readable_names(text: &str) -> Cow<'_, str> {
 }
 
 /// An address or another value, shortened if necessary. An address can wrap after each colon.
-fn value(value: &str) -> Markup {
+fn value(value: &str) -> Html {
     let value = Cleaner::default().excerpt(value);
     if value.parse::<IpAddr>().is_err() {
         return html! { code.value { (value) } };
@@ -237,7 +237,7 @@ fn value(value: &str) -> Markup {
 /// A sentence with its commands and URLs, which are in backquotes or begin with `https://`. A reply
 /// of the other side is in double quotes, and stays plain text. It can contain such quotes itself,
 /// so it extends to the last one.
-pub fn prose(sentence: &str) -> Markup {
+pub fn prose(sentence: &str) -> Html {
     let sentence = Cleaner::default().clean(sentence);
     let mut is_code = false;
     let opening = sentence.find(|character: char| {
@@ -249,7 +249,7 @@ pub fn prose(sentence: &str) -> Markup {
     html! { (commands(before)) (reply) (commands(after)) }
 }
 
-fn commands(text: &str) -> Markup {
+fn commands(text: &str) -> Html {
     html! {
         @for (index, part) in adapt_commands(text).split('`').enumerate() {
             @if index % 2 == 1 { code { (part) } } @else { (links(&readable_names(part))) }
@@ -258,7 +258,7 @@ fn commands(text: &str) -> Markup {
 }
 
 /// A URL in brackets is not shown: the clause before it becomes the link.
-fn links(text: &str) -> Markup {
+fn links(text: &str) -> Html {
     if let Some((before, rest)) = text.split_once(" (https://")
         && let Some((url, after)) = rest.split_once(')')
         && !url.contains(' ')

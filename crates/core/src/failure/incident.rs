@@ -241,8 +241,7 @@ impl Incidents {
             earlier_outdated_seconds: continued.map_or(0, |one| one.earlier_outdated_seconds),
             has_reported_outdated: earlier.and_then(IncidentEntry::reported_outdated),
             reported_addresses: earlier
-                .map(|earlier| earlier.reported_addresses.clone())
-                .unwrap_or_default(),
+                .map_or_default(|earlier| earlier.reported_addresses.clone()),
             last_further_alarm: earlier.and_then(|earlier| earlier.last_further_alarm),
             is_repaired: false,
         };

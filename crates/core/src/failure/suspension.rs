@@ -176,7 +176,7 @@ mod tests {
         let half_an_hour = stop(Some(Timestamp::from_secs(2_800)));
         assert_eq!(
             half_an_hour.remaining(Timestamp::from_secs(1_000)),
-            Some(SuspensionPeriod::For(Duration::from_secs(1_800)))
+            Some(SuspensionPeriod::For(Duration::from_mins(30)))
         );
         assert_eq!(
             half_an_hour.remaining(Timestamp::from_secs(2_799)),
@@ -185,7 +185,7 @@ mod tests {
         assert_eq!(half_an_hour.remaining(Timestamp::from_secs(2_800)), None);
         assert_eq!(
             half_an_hour.remaining(Timestamp::EPOCH),
-            Some(SuspensionPeriod::For(Duration::from_secs(1_800))),
+            Some(SuspensionPeriod::For(Duration::from_mins(30))),
             "the clock was set back"
         );
         let from_the_future = Suspension {

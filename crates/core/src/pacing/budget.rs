@@ -5,7 +5,7 @@ use alloc::collections::VecDeque;
 use core::time::Duration;
 
 /// The longest pause after a request by the other side: a day.
-pub const LONGEST_REST: Duration = Duration::from_secs(24 * 60 * 60);
+pub const LONGEST_REST: Duration = Duration::from_hours(24);
 
 /// Permits a number of requests in any period of a certain length, and none during a pause.
 ///

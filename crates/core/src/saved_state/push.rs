@@ -232,6 +232,6 @@ impl SavedState {
 
     /// The updates with unchanged values at a write-only provider.
     pub fn push_repeats(&self, key: &AccountRrSetKey) -> PushRepeats {
-        self.rrsets.get(key).map(|entry| entry.repeats).unwrap_or_default()
+        self.rrsets.get(key).map_or_default(|entry| entry.repeats)
     }
 }

@@ -398,7 +398,7 @@ impl UnlistedState {
         // Version 0.12 has only saved the addresses with the findings.
         let mut found = self.zones.get(zone).into_iter().flat_map(|zone| &zone.found.hostnames);
         let earlier = self.announced_addresses.entry(name.clone()).or_insert_with(|| {
-            found.find(|one| one.name == *name).map(|one| one.addresses.clone()).unwrap_or_default()
+            found.find(|one| one.name == *name).map_or_default(|one| one.addresses.clone())
         });
 
         let mut was_changed = false;

@@ -72,9 +72,8 @@ impl Scheduler {
         let keys = before.records.into_iter().map(|scheduled| scheduled.place);
         let mut known: BTreeMap<AccountRrSetKey, TrackedRecord> =
             keys.zip(core::mem::take(&mut self.jobs)).collect();
-        let track = |scheduled: &ScheduledRecord| {
-            known.remove(&scheduled.place).map(keep).unwrap_or_default()
-        };
+        let track =
+            |scheduled: &ScheduledRecord| known.remove(&scheduled.place).map_or_default(keep);
         self.jobs = self.settings.records.iter().map(track).collect();
         self.update_unanswered_accounts();
         self.keep_views();

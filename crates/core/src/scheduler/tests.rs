@@ -658,7 +658,7 @@ fn scheduled_rounds_start_up_to_30_seconds_late_at_random() {
         let regular = RegularSchedule::Times(Box::new(Hourly));
         let timing = SchedulerTiming {
             regular,
-            audit: Duration::from_secs(86_400),
+            audit: Duration::from_hours(24),
             sentinel: None,
             ..timing()
         };

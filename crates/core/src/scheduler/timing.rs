@@ -97,7 +97,7 @@ pub(super) const WAIT_DELAY: Duration = Duration::from_secs(300);
 pub(super) const REFUSAL_DELAY: Duration = Duration::from_secs(3_600);
 
 /// A round that takes longer is cancelled.
-pub(super) const ROUND_LIMIT: Duration = Duration::from_secs(900);
+pub(super) const ROUND_LIMIT: Duration = Duration::from_mins(15);
 
 /// How long writes may continue after the process was asked to stop.
 pub(super) const LAST_WRITES: Duration = Duration::from_millis(1_500);

@@ -106,7 +106,7 @@ fn ends_at_the_deadline_if_no_source_answers() {
     }
     assert_eq!((play.now, play.outcome()), (ms(12_000), Some(QuorumOutcome::Unknown)));
     assert_eq!(play.verdict().late.len(), play.asked.len());
-    assert!(play.round.handle_event(ms(12_001), QuorumEvent::Tick).is_empty());
+    assert_eq!(play.round.handle_event(ms(12_001), QuorumEvent::Tick), []);
 }
 
 #[test]

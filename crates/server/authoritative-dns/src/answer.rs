@@ -160,8 +160,8 @@ impl<'o> AnswerWriter<'o> {
         }
         let head = &mut self.out[self.start..self.start + HEADER_SIZE];
         head[2..4].copy_from_slice(&self.flags.to_be_bytes());
-        for (field, count) in head[4..].chunks_exact_mut(2).zip(self.counts) {
-            field.copy_from_slice(&count.to_be_bytes());
+        for (field, count) in head[4..].as_chunks_mut().0.iter_mut().zip(self.counts) {
+            *field = count.to_be_bytes();
         }
     }
 }

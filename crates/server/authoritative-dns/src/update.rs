@@ -238,8 +238,7 @@ impl Entry {
             rtype => {
                 // The whole set gets the new TTL (RFC 2181 §5.2). A value that differs only in case
                 // is replaced.
-                let mut records =
-                    rrsets::find(sets, rtype).map(|set| self.others(set)).unwrap_or_default();
+                let mut records = rrsets::find(sets, rtype).map_or_default(|set| self.others(set));
                 records.push(self.data.clone());
                 draft.replace_rrset(key, rtype, self.ttl, &records)
             }

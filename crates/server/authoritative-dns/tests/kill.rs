@@ -59,7 +59,7 @@ fn change(path: &Path) {
             .map(|task| {
                 let server = server.clone();
                 tokio::spawn(async move {
-                    for number in found(&server, task) + 1.. {
+                    for number in found(&server, task) + 1..=u32::MAX {
                         let key = RrSetKey { name: owner(task), rtype: RecordType::A };
                         let values = vec![Ipv4Addr::from_bits(number).to_string()];
                         let change =

@@ -152,7 +152,7 @@ fn serve(
     let mut out = Vec::with_capacity(4096);
     let mut meta = [RecvMeta::default(); BATCH_SIZE];
     while !stop.load(Ordering::Relaxed) {
-        let mut chunks = buffers.chunks_exact_mut(BUFFER_SIZE);
+        let mut chunks = buffers.chunks_mut(BUFFER_SIZE);
         let mut slices: [IoSliceMut<'_>; BATCH_SIZE] =
             std::array::from_fn(|_| IoSliceMut::new(chunks.next().unwrap_or_default()));
         match socket.receive(&mut slices, &mut meta) {

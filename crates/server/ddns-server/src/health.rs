@@ -210,7 +210,7 @@ mod tests {
     use std::time::Duration;
     use std::time::UNIX_EPOCH;
 
-    const DAY: Duration = Duration::from_secs(86_400);
+    const DAY: Duration = Duration::from_hours(24);
 
     #[test]
     fn is_unhealthy_without_a_valid_certificate_but_not_if_a_provider_is_down() {
@@ -284,7 +284,7 @@ mod tests {
             }],
             counters: DnsCounters { datagrams: 12, requests: 3, dropped: 2, truncated: 1 },
         };
-        let valid_until = Some(UNIX_EPOCH + Duration::from_secs(1_800_000_000));
+        let valid_until = Some(UNIX_EPOCH + Duration::from_hours(500_000));
         let certificate =
             CertificateStatus { valid_until, failed: 4, ..CertificateStatus::default() };
         let mut families = families(&status, Some(&name_server), Some(&certificate));

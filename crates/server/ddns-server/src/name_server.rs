@@ -117,8 +117,7 @@ impl RunningNameServer {
         let server = self.server.clone();
         let listener = Arc::downgrade(&self.listener);
         Arc::new(move || {
-            let counters =
-                listener.upgrade().map(|listener| listener.counters()).unwrap_or_default();
+            let counters = listener.upgrade().map_or_default(|listener| listener.counters());
             NameServerStats { zones: server.load().zones(), counters }
         })
     }

@@ -101,7 +101,7 @@ impl Server {
         let audit_log = directory
             .map(|directory| open_audit_log(directory, &counters, &event_sink))
             .transpose()?;
-        let weak_audit_log = audit_log.as_ref().map(Arc::downgrade).unwrap_or_default();
+        let weak_audit_log = audit_log.as_ref().map_or_default(Arc::downgrade);
         // `apply` adds the database.
         let settings = options.endpoint_settings(None)?;
         let endpoint = UpdateEndpoint::new(settings, writer.clone(), audit_log, counters.clone());

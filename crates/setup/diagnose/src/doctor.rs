@@ -142,7 +142,7 @@ pub async fn run(
         return Exit::Usage;
     }
 
-    let taken_ports = config.settings().map(service::check_server_ports).unwrap_or_default();
+    let taken_ports = config.settings().map_or_default(service::check_server_ports);
     if let Some(settings) = config.settings() {
         confine(settings);
     }
@@ -153,7 +153,7 @@ pub async fn run(
     };
     let mut findings = progress::show_while(message, &output, config.check(arguments)).await;
 
-    let cron_warnings = config.settings().map(Settings::cron_quota_warnings).unwrap_or_default();
+    let cron_warnings = config.settings().map_or_default(Settings::cron_quota_warnings);
     service::add_daemon_problems(&mut findings, &folders, cron_warnings).await;
     let config_file = config::config_path(environment, &invocation.arguments);
     let daemon_config = DaemonConfig::find_in(&folders, config_file.as_deref()).await;

@@ -194,7 +194,7 @@ impl VisitorPath {
         // The fix for the first broken link, or how to test the links that were not tested.
         let hints =
             self.outcomes.iter().map(|outcome| detail.hint_line(outcome.hint.clone())).join("");
-        let note = self.note.as_ref().map(|note| format!("\n  note: {note}")).unwrap_or_default();
+        let note = self.note.as_ref().map_or_default(|note| format!("\n  note: {note}"));
         Block::Text(format!("{}: {}{hints}{note}", self.family, self.headline()))
     }
 

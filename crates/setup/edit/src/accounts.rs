@@ -165,6 +165,6 @@ mod tests {
         );
 
         assert_eq!(with_same_secret(&draft, "a", "token"), ["b"]);
-        assert!(with_same_secret(&draft, "a", "password").is_empty());
+        assert_eq!(with_same_secret(&draft, "a", "password"), [""; 0]);
     }
 }

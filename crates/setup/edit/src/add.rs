@@ -111,7 +111,7 @@ pub struct AddOptions {
 impl AddOptions {
     /// Whether an account has the server and the other plain values that the user has given.
     fn fits(&self, account: &str, draft: &ConfigDraft) -> bool {
-        let fields = draft.provider_of(account).map(ProviderInfo::setup_fields).unwrap_or_default();
+        let fields = draft.provider_of(account).map_or_default(ProviderInfo::setup_fields);
         let is_same = |key: &str, value: &str| {
             draft.account_setting(account, key).is_none_or(|saved| saved == value)
         };

@@ -34,9 +34,7 @@ pub(super) async fn find(changes: &[AnswerChange]) -> Vec<NameConcern> {
         let names = places.iter().map(|place| place.name()).collect();
         let zone = places[0].zone.as_ref();
         let records = timeout(TIME_FOR_NOTES, read_zone(places[0], &names)).await.ok().flatten();
-        zone.zip(records)
-            .map(|(zone, records)| describe(zone, &records, &names))
-            .unwrap_or_default()
+        zone.zip(records).map_or_default(|(zone, records)| describe(zone, &records, &names))
     });
     stream::iter(searches).buffered(PARALLEL_ZONES).concat().await
 }

@@ -112,7 +112,7 @@ impl FileEdit {
                 add_sibling_account(&mut draft.file, name, model)?;
             }
             Self::RemoveAccount(name) => {
-                let keys = draft.provider_of(name).map(secret_keys).unwrap_or_default();
+                let keys = draft.provider_of(name).map_or_default(secret_keys);
                 remove_table(draft, "providers", name, &keys);
             }
             Self::AddNotification { name, kind, table } => {

@@ -26,7 +26,7 @@ pub fn read(octets: &[u8], tools: &[Tool]) {
             }
             Err((_, error)) => {
                 assert!(error.line().is_none_or(|line| valid_lines.contains(&line)), "{error:?}");
-                assert!(!error.message.is_empty());
+                assert_ne!(error.message, "");
             }
         }
     }

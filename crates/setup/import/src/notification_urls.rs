@@ -134,7 +134,7 @@ mod tests {
                 "{text}"
             );
         }
-        assert!(separate(" , \n").is_empty());
+        assert_eq!(separate(" , \n"), [""; 0]);
     }
 
     #[test]

@@ -238,7 +238,7 @@ mod tests {
         let mut redactor = Redactor::new(PlaceholderStyle::Get);
         let plain = "https://dns.example.net/nic/update?hostname={fqdn}";
         assert_eq!(redactor.redact_url(plain).as_deref(), Some(plain));
-        assert!(redactor.secrets.is_empty());
+        assert_eq!(redactor.secrets, []);
     }
 
     #[test]

@@ -17,7 +17,7 @@ use dynflare_report::status::{RecordState, RecordStatus};
 use dynflare_report::words::join_some;
 use dynflare_web_pages::page::{PageRoute, StatusIcon, text};
 use itertools::Itertools as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::BTreeMap;
 
 pub(super) fn render(
@@ -29,7 +29,7 @@ pub(super) fn render(
     let with_forms = login::accounts(draft)?;
     let settings = draft.settings_without_secrets()?;
     let unused = removal::unused_accounts(draft)?;
-    let status = page.status.as_ref().map(|data| data.status.borrow().clone()).unwrap_or_default();
+    let status = page.status.as_ref().map_or_default(|data| data.status.borrow().clone());
 
     let chosen = page.form.text("account");
     let mut page = page.clone();
@@ -83,7 +83,7 @@ pub(super) fn render(
 
 /// Whether the provider has accepted the last requests for these records. Other problems say
 /// nothing about the account.
-fn render_state(records: &[&RecordStatus], page: &FormPage) -> Markup {
+fn render_state(records: &[&RecordStatus], page: &FormPage) -> Html {
     let has_failed = |record: &&&RecordStatus| {
         matches!(record.state, RecordState::Failed | RecordState::Unconfirmed)
     };
@@ -115,7 +115,7 @@ fn render_form(
     info: &ProviderInfo,
     is_open: bool,
     problems: &[Problem],
-) -> Markup {
+) -> Html {
     let fields = html! {
         (credential_fields(page, &format!("{index}."), info, is_open && problems.is_empty()))
         button.primary name="account" value=(account) { "Check and save" }

@@ -5,7 +5,7 @@
 
 use crate::address_fields::{TYPES, source_field};
 use crate::form::FormData;
-use crate::layout::{FormField, FormPage, NOT_CHANGED, choice, label};
+use crate::layout::{FormField, FormPage, NOT_CHANGED, choice, is_empty, label};
 use dynflare_config::{Environment, secret_from_prompt_answer};
 use dynflare_edit::EditError;
 use dynflare_edit::accounts::NewAccount;
@@ -27,7 +27,7 @@ use dynflare_provider::name_servers::COMMON;
 use dynflare_provider::registry::{self, FieldRequirement, FieldVisibility, ProviderInfo};
 use dynflare_web_pages::page::{GUIDED_FIELD, hidden, prose};
 use itertools::Itertools as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::BTreeMap;
 
 /// The fields of the first page that later pages do not show.
@@ -182,7 +182,7 @@ fn without_url(text: &str) -> &str {
 }
 
 /// The accounts that may have the name, but do not work.
-fn failed_accounts(page: &FormPage, missing: &MissingAccount) -> Markup {
+fn failed_accounts(page: &FormPage, missing: &MissingAccount) -> Html {
     html! {
         @for refusal in missing.refusals.iter().filter(|refusal| !refusal.lacks_zone) {
             div.problem {
@@ -208,12 +208,12 @@ fn explain_refusal(AccountRefusal { account, error, .. }: &AccountRefusal) -> Ex
     Explanation { cause, short_cause, hint: Some(hint) }
 }
 
-fn names_field(page: &FormPage, has_focus: bool) -> Markup {
+fn names_field(page: &FormPage, has_focus: bool) -> Html {
     let hint = "the full hostname, such as `home.example.org`; separate several with commas";
     page.field(&FormField::plain("names", "Hostname", hint), has_focus)
 }
 
-fn proxy_field(page: &FormPage) -> Markup {
+fn proxy_field(page: &FormPage) -> Html {
     let label = "Hide my IP address behind Cloudflare's proxy";
     choice("checkbox", "proxied", "true", page.form.has("proxied"), label)
 }
@@ -246,7 +246,7 @@ fn submit_label(page: &FormPage, in_setup: &'static str) -> &'static str {
 
 /// The answers of the first page. The name and the proxy stay visible, because either can be why
 /// the hostname was refused.
-fn earlier_answers(page: &FormPage, notes: &Markup) -> Markup {
+fn earlier_answers(page: &FormPage, notes: &Html) -> Html {
     html! {
         (notes)
         (names_field(page, false))
@@ -257,11 +257,11 @@ fn earlier_answers(page: &FormPage, notes: &Markup) -> Markup {
     }
 }
 
-fn has_message(problems: &[Problem], notes: &Markup) -> bool {
-    !problems.is_empty() || !notes.0.is_empty()
+fn has_message(problems: &[Problem], notes: &Html) -> bool {
+    !problems.is_empty() || !is_empty(notes)
 }
 
-fn provider_page(page: &FormPage, problems: &[Problem], notes: &Markup) -> ServerResponse {
+fn provider_page(page: &FormPage, problems: &[Problem], notes: &Html) -> ServerResponse {
     let mut all = providers::all();
     all.sort_by_key(|info| info.name.to_lowercase());
     let mut offered = providers::similar(page.form.text("provider"));
@@ -304,7 +304,7 @@ fn credentials_page(
     page: &FormPage,
     info: &ProviderInfo,
     problems: &[Problem],
-    notes: &Markup,
+    notes: &Html,
 ) -> ServerResponse {
     let fields = html! {
         (earlier_answers(page, notes))
@@ -326,7 +326,7 @@ pub(super) fn credential_fields(
     prefix: &str,
     info: &ProviderInfo,
     has_focus: bool,
-) -> Markup {
+) -> Html {
     let (url, action) = match info.credential_page {
         Some(url) => (url, "Create"),
         None => (info.docs, "Read where to find"),

@@ -3,7 +3,7 @@
 use crate::layout::FormPage;
 use dynflare_messages::container;
 use dynflare_net::interfaces::network_snapshot;
-use maud::Markup;
+use maud::Html;
 
 /// The values for the types of a name, with their texts.
 pub(super) const TYPES: [(&str, &str); 3] =
@@ -11,7 +11,7 @@ pub(super) const TYPES: [(&str, &str); 3] =
 
 /// The choice between the public address and those of this machine's interfaces. Its values are
 /// those of the option `source`.
-pub(super) fn source_field(page: &FormPage) -> Markup {
+pub(super) fn source_field(page: &FormPage) -> Html {
     let mut options = vec![(String::new(), "Public IP address".to_owned())];
 
     let snapshot = network_snapshot().unwrap_or_default();

@@ -5,7 +5,7 @@ use crate::form::FormData;
 use crate::{layout, sessions};
 use dynflare_net::http_server::ServerResponse;
 use dynflare_web_pages::page::{StatusIcon, text};
-use maud::{Markup, html};
+use maud::{Html, html};
 use parking_lot::Mutex;
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -25,7 +25,7 @@ struct TaskConfirmation {
     id: String,
     /// The response that leads to it.
     redirect: ServerResponse,
-    content: Markup,
+    content: Html,
     was_shown: bool,
     /// The check that it announces. It is then shown until that check has ended.
     check: Option<DaemonChecks>,
@@ -33,12 +33,7 @@ struct TaskConfirmation {
 
 impl PendingConfirmations {
     /// Leads to the page with this relative address, which then shows the success.
-    pub(super) fn redirect(
-        &self,
-        address: &str,
-        headline: &str,
-        details: &Markup,
-    ) -> ServerResponse {
+    pub(super) fn redirect(&self, address: &str, headline: &str, details: &Html) -> ServerResponse {
         self.redirect_with(
             address,
             html! { p { (StatusIcon::Good.with_text(&text(headline))) } (details) },
@@ -55,7 +50,7 @@ impl PendingConfirmations {
     fn redirect_with(
         &self,
         address: &str,
-        content: Markup,
+        content: Html,
         check: Option<DaemonChecks>,
     ) -> ServerResponse {
         let id = sessions::random_text().expose().to_owned();
@@ -75,7 +70,7 @@ impl PendingConfirmations {
     }
 
     /// The confirmation that a query names.
-    pub(super) fn take(&self, query: &FormData) -> Option<Markup> {
+    pub(super) fn take(&self, query: &FormData) -> Option<Html> {
         let mut waiting = self.0.lock();
         let found = waiting.iter_mut().find(|one| one.id == query.text(KEY))?;
         let is_due = found.check.as_ref().map_or(!found.was_shown, DaemonChecks::is_waiting);

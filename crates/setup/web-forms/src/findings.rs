@@ -10,7 +10,7 @@ use dynflare_net::http_server::ServerResponse;
 use dynflare_net::text::quantity::pluralize;
 use dynflare_report::words::{capitalize, group};
 use dynflare_web_pages::page::{PageButton, PageRoute, StatusIcon, paragraph};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::cmp::Reverse;
 
 /// Runs the checks.
@@ -81,7 +81,7 @@ fn by_remedy(findings: Vec<&Finding>) -> Vec<Vec<&Finding>> {
     groups.into_iter().map(|(_, findings)| findings).collect()
 }
 
-fn render(findings: &[&Finding], page: &FormPage) -> Markup {
+fn render(findings: &[&Finding], page: &FormPage) -> Html {
     let [first, others @ ..] = findings else { return html! {} };
     let explanation = Explanation {
         cause: first.message(),

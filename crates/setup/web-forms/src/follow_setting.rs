@@ -12,7 +12,7 @@ use dynflare_net::http_server::ServerResponse;
 use dynflare_report::follow_status::FollowSwitch;
 use dynflare_report::hostname_search::{MAX_OFFERED, foreign_mark};
 use dynflare_web_pages::page::{PageRoute, name_address, paragraph, prose, text};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// The name of the button, whose value is `on` or `off`.
 const FIELD: &str = "turn";
@@ -79,7 +79,7 @@ fn explain_empty_list(preview: &FollowPreview) -> &'static str {
 }
 
 /// Only the records with other addresses are shortened, because the user need not act on those.
-fn render_records(id: &str, records: &[PreviewRecord]) -> Markup {
+fn render_records(id: &str, records: &[PreviewRecord]) -> Html {
     let has_other_address = |record: &PreviewRecord| id == "staying" && record.reason.is_none();
     let complete = records.iter().take_while(|record| !has_other_address(record)).count();
     let (shown, others) = records.split_at(records.len().min(complete + MAX_OFFERED));
@@ -118,7 +118,7 @@ fn describe(reason: &StayReason) -> String {
     clause.to_owned()
 }
 
-fn render_remedy(record: &PreviewRecord, reason: &StayReason) -> Markup {
+fn render_remedy(record: &PreviewRecord, reason: &StayReason) -> Html {
     let own_page = |account| name_address(account, record.name.as_str());
     let (address, label) = match reason {
         StayReason::Paused(account) => (own_page(account), "Resume it"),
@@ -129,7 +129,7 @@ fn render_remedy(record: &PreviewRecord, reason: &StayReason) -> Markup {
 }
 
 /// The button, or what to set instead if the configuration cannot be saved.
-fn render_answers(draft: &ConfigDraft, settings: &Settings, page: &FormPage) -> Markup {
+fn render_answers(draft: &ConfigDraft, settings: &Settings, page: &FormPage) -> Html {
     let back = PageRoute::Home.address();
     let is_on = settings.general.update_unlisted.value;
     let saving = follow_setting::switch(draft.clone(), !is_on);
@@ -168,7 +168,7 @@ pub(super) fn change(draft: ConfigDraft, page: &FormPage) -> Result<PageTask, Ed
 
 /// The link in the result of the task that adds the first hostname at Cloudflare. Call this
 /// before the daemon has loaded the change.
-pub(super) fn link_after_setup(edit: &PreparedEdit, page: &FormPage) -> Markup {
+pub(super) fn link_after_setup(edit: &PreparedEdit, page: &FormPage) -> Html {
     let had_none =
         page.status.as_ref().is_some_and(|data| data.status.borrow().following.switch.is_none());
     let is_first = edit.kind == TaskKind::Add && had_none;

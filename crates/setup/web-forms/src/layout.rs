@@ -21,7 +21,7 @@ use dynflare_web_pages::page::{
 use dynflare_web_pages::status_server::status_pages::StatusPageData;
 use hyper::Method;
 use hyper::header::{CACHE_CONTROL, HeaderValue, LOCATION, REFERRER_POLICY};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
@@ -138,11 +138,11 @@ impl FormPage {
     }
 
     /// A page with a heading, the reason why the last answers were not accepted, and one box.
-    pub fn respond(&self, title: &str, problems: &[Problem], content: &Markup) -> ServerResponse {
+    pub fn respond(&self, title: &str, problems: &[Problem], content: &Html) -> ServerResponse {
         self.respond_with_boxes(
             title,
             problems,
-            &html! { @if !content.0.is_empty() { div.card.panel { (content) } } },
+            &html! { @if !is_empty(content) { div.card.panel { (content) } } },
         )
     }
 
@@ -151,7 +151,7 @@ impl FormPage {
         &self,
         title: &str,
         problems: &[Problem],
-        content: &Markup,
+        content: &Html,
     ) -> ServerResponse {
         let title = text(title);
         let main = html! {
@@ -164,7 +164,7 @@ impl FormPage {
     }
 
     /// The box with the reasons why something was not done.
-    pub fn problems(&self, problems: &[Problem]) -> Markup {
+    pub fn problems(&self, problems: &[Problem]) -> Html {
         let [first, others @ ..] = problems else { return html! {} };
         html! {
             div.problem #problem role="alert" {
@@ -187,7 +187,7 @@ impl FormPage {
         }
     }
 
-    fn problem(&self, problem: &Problem) -> Markup {
+    fn problem(&self, problem: &Problem) -> Html {
         html! {
             p { strong { (prose(&capitalize(&problem.title))) } }
             (self.frame.explanation(&problem.explanation, None))
@@ -206,7 +206,7 @@ impl FormPage {
     }
 
     /// A form that is sent to this page.
-    pub fn form(&self, fields: &Markup) -> Markup {
+    pub fn form(&self, fields: &Html) -> Html {
         let fields = html! {
             @if let Some(id) = &self.failed_question { (hidden(RETRY_FIELD, id)) }
             (fields)
@@ -216,7 +216,7 @@ impl FormPage {
 
     /// A field with its label and a hint. It keeps what was entered. The browser scrolls to a field
     /// that `has_focus`, so none below a message may have it.
-    pub fn field(&self, field: &FormField<'_>, has_focus: bool) -> Markup {
+    pub fn field(&self, field: &FormField<'_>, has_focus: bool) -> Html {
         let FormField { name, label, hint, visibility } = *field;
         let is_secret = visibility == FieldVisibility::Secret;
         let hint_id = format!("{name}-hint");
@@ -235,7 +235,7 @@ impl FormPage {
     }
 
     /// The checkbox that stands for the secret which was submitted in this field.
-    fn kept_secret(&self, field: &str) -> Markup {
+    fn kept_secret(&self, field: &str) -> Html {
         let secret = self.form.text(field);
         if !self.is_submitted || secret.trim().is_empty() {
             return html! {};
@@ -262,7 +262,7 @@ impl FormPage {
         name: &str,
         label: &str,
         options: &[(T, T)],
-    ) -> Markup {
+    ) -> Html {
         let selected = self.form.text(name);
         html! {
             div.field {
@@ -300,7 +300,7 @@ fn is_return_address(address: &str) -> bool {
 }
 
 /// A check box or a radio button.
-pub fn choice(kind: &str, name: &str, value: &str, is_checked: bool, label: &str) -> Markup {
+pub fn choice(kind: &str, name: &str, value: &str, is_checked: bool, label: &str) -> Html {
     html! {
         label.choice {
             input type=(kind) name=(name) value=(value) checked[is_checked]; span { (text(label)) }
@@ -309,12 +309,12 @@ pub fn choice(kind: &str, name: &str, value: &str, is_checked: bool, label: &str
 }
 
 /// A remark below the main content.
-pub fn note(text: &str) -> Markup {
+pub fn note(text: &str) -> Html {
     html! { p.remark { (prose(&capitalize(text))) } }
 }
 
 /// Takes the place of a form that could not be saved, and says what the user can do instead.
-pub(super) fn obstacle(error: &EditError) -> Markup {
+pub(super) fn obstacle(error: &EditError) -> Html {
     html! {
         div.card.panel {
             @for problem in error.problems() {
@@ -326,12 +326,12 @@ pub(super) fn obstacle(error: &EditError) -> Markup {
 }
 
 /// A warning or a note with its hint, as a remark.
-pub fn remark(problem: &Problem) -> Markup {
+pub fn remark(problem: &Problem) -> Html {
     note(&Hint::from(problem.sentence()).and(problem.explanation.hint.clone().unwrap_or_default()))
 }
 
 /// The changes to DNS, and the notes about them.
-pub fn changes(blocks: &[Block]) -> Markup {
+pub fn changes(blocks: &[Block]) -> Html {
     let mut lines = Vec::new();
     let mut remarks = Vec::new();
     for block in blocks {
@@ -352,7 +352,7 @@ pub fn changes(blocks: &[Block]) -> Markup {
 }
 
 /// One line for each name that would change, and the warnings and notes about them.
-pub fn preview(planned: &DnsEffect) -> Markup {
+pub fn preview(planned: &DnsEffect) -> Html {
     html! {
         @if !planned.previews.is_empty() {
             dl.facts.preview {
@@ -367,7 +367,7 @@ pub fn preview(planned: &DnsEffect) -> Markup {
 }
 
 /// An effect that the user must see before a change, unless the [`preview`] already shows it.
-pub fn concern(concern: &NameConcern) -> Markup {
+pub fn concern(concern: &NameConcern) -> Html {
     if matches!(concern.kind, ConcernKind::Redirects { is_in_preview: true }) {
         return html! {};
     }
@@ -396,4 +396,9 @@ pub fn redirect(address: &str) -> ServerResponse {
 /// A page without navigation that only contains a message.
 pub fn message(status: u16, title: &str, text: &str) -> ServerResponse {
     PageFrame::default().message(status, title, &html! { p { (prose(text)) } })
+}
+
+/// Whether a part of a page has no content.
+pub(crate) fn is_empty(part: &Html) -> bool {
+    part.clone().into_string().is_empty()
 }

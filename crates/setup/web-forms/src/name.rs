@@ -23,7 +23,7 @@ use dynflare_provider::registry::{AdapterKind, AttributeKind, ProviderInfo};
 use dynflare_report::words::{capitalize, join_and};
 use dynflare_web_pages::page::{PageBody, PageRoute, hidden, name_address, name_page};
 use itertools::Itertools as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 const PROXY_CHOICES: [(&str, &str); 4] = [
     ("", "As set at Cloudflare"),
@@ -134,7 +134,7 @@ impl ConfiguredName {
         self.provider.is_some_and(|info| info.supports(attribute))
     }
 
-    fn settings_fields(&self, page: &FormPage) -> Markup {
+    fn settings_fields(&self, page: &FormPage) -> Html {
         let hint = if self.supports(AttributeKind::Proxied) {
             "how many seconds the record may be cached; 1 means Auto"
         } else {
@@ -244,9 +244,9 @@ pub(super) fn render(
     Ok(page.respond_with_body(&body))
 }
 
-fn render_forms(configured: &ConfiguredName, draft: &ConfigDraft, page: &FormPage) -> Markup {
+fn render_forms(configured: &ConfiguredName, draft: &ConfigDraft, page: &FormPage) -> Html {
     let selector = format!("{}:{}", configured.account, configured.name);
-    let form = |fields: Markup| page.form(&html! { (hidden("name", &selector)) (fields) });
+    let form = |fields: Html| page.form(&html! { (hidden("name", &selector)) (fields) });
     let fields = configured.settings_fields(page);
     let shown =
         html! { @for field in KEYS.map(shown_field) { (hidden(&field, page.form.text(&field))) } };

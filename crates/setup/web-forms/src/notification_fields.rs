@@ -10,7 +10,7 @@ use dynflare_notification_services::kinds::{
 };
 use dynflare_provider::registry::FieldVisibility;
 use dynflare_report::words::capitalize;
-use maud::{Markup, html};
+use maud::{Html, html};
 use toml_edit::Value;
 
 /// The choice that takes the same URLs as `dynflare notify add`, and the name of its field.
@@ -63,7 +63,7 @@ fn visibility(field: &ChannelField) -> FieldVisibility {
 }
 
 /// A choice of services. The fields of a service are only visible while it is selected.
-pub fn render(page: &FormPage, offers_none: bool) -> Markup {
+pub fn render(page: &FormPage, offers_none: bool) -> Html {
     let selected = page.form.text("notify");
     // The name of the service ntfy is in lower case, but not descriptions such as "e-mail (SMTP)".
     let title = |kind: &ChannelKind| {
@@ -102,7 +102,7 @@ pub fn render(page: &FormPage, offers_none: bool) -> Markup {
 }
 
 /// The fields of a service. The optional ones are folded, unless the user has filled one in.
-fn render_fields(page: &FormPage, kind: &'static ChannelKind) -> Markup {
+fn render_fields(page: &FormPage, kind: &'static ChannelKind) -> Html {
     let name = |field: &ChannelField| format!("{}.{}", kind.name, field.key);
     let render = |field: &ChannelField| {
         let form_field = FormField {

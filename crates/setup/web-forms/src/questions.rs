@@ -12,7 +12,7 @@ use crate::unsaved_forms::{START_FIELD, start_address};
 use crate::{review_fields, sessions, zone_fields};
 use dynflare_net::http_server::ServerResponse;
 use dynflare_web_pages::page::{PageRoute, hidden};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::VecDeque;
 
 /// Each tab can have a question. A further one replaces the oldest.
@@ -71,7 +71,7 @@ impl OpenQuestions {
 
     /// What the user has chosen in the earlier questions of this page's task.
     pub(super) fn ticks(&self, page: &FormPage) -> EarlierTicks {
-        self.find(page).map(|entry| entry.ticks.clone()).unwrap_or_default()
+        self.find(page).map_or_default(|entry| entry.ticks.clone())
     }
 
     /// The form from which the question came that this page answers.
@@ -109,7 +109,7 @@ fn question_id(page: &FormPage) -> Option<&str> {
     }
 }
 
-fn render_fields(question: &PageQuestion, reviewed: &ReviewedTask, page: &FormPage) -> Markup {
+fn render_fields(question: &PageQuestion, reviewed: &ReviewedTask, page: &FormPage) -> Html {
     let review = &reviewed.review;
     html! {
         (review_fields::plan(review, page))

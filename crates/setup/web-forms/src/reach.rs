@@ -16,10 +16,10 @@ use dynflare_report::words::capitalize;
 use dynflare_web_pages::page::{
     PageRoute, StatusIcon, hidden, name_address, paragraph, prose, text,
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// The form for the name with this selector.
-pub(super) fn form(page: &FormPage, selector: &str) -> Markup {
+pub(super) fn form(page: &FormPage, selector: &str) -> Html {
     let hint = "the port that visitors use, such as 443 or 51820/udp";
     let fields = html! {
         (hidden("name", selector))
@@ -70,7 +70,7 @@ pub(super) async fn answer(
     ))
 }
 
-fn render_path(path: &VisitorPath, name: &str, page: &FormPage) -> Markup {
+fn render_path(path: &VisitorPath, name: &str, page: &FormPage) -> Html {
     if !path.is_tested() {
         return html! { p.card.panel.quiet { (path.family) ": " (prose(&path.headline())) } };
     }
@@ -127,7 +127,7 @@ fn render_link(
     repair: Option<&Hint>,
     first_broken: Option<VisitorLink>,
     page: &FormPage,
-) -> Markup {
+) -> Html {
     let (icon, state) = match outcome.state {
         LinkState::Ok => (StatusIcon::Good, "works"),
         LinkState::Broken => (StatusIcon::Bad, "broken"),

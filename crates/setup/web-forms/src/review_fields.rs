@@ -8,7 +8,7 @@ use dynflare_edit::prepared::PreparedEdit;
 use dynflare_edit::review::{Answers, Question, Review};
 use dynflare_report::words::capitalize;
 use dynflare_web_pages::page::prose;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// The checkbox that shortens long TTLs.
 const SHORTEN_TTL_FIELD: &str = "shorten_ttl";
@@ -17,7 +17,7 @@ const SHORTEN_TTL_FIELD: &str = "shorten_ttl";
 const PUBLISH_FIELD: &str = "publish";
 
 /// What the change would do, and the offers to delete a record.
-pub fn plan(review: &Review, page: &FormPage) -> Markup {
+pub fn plan(review: &Review, page: &FormPage) -> Html {
     let planned = review.planned();
     let offers = review.deletion_offers();
     html! {
@@ -44,7 +44,7 @@ pub fn plan(review: &Review, page: &FormPage) -> Markup {
 }
 
 /// The offer to shorten TTLs, and the questions about the zones.
-pub fn choices(review: &Review, page: &FormPage) -> Markup {
+pub fn choices(review: &Review, page: &FormPage) -> Html {
     html! {
         (ttl_choice(review.edit(), page))
         (zone_fields::render(review.edit(), review.zone_questions(), page))
@@ -52,7 +52,7 @@ pub fn choices(review: &Review, page: &FormPage) -> Markup {
 }
 
 /// The answer to the questions that need their own, for a page whose button also does other things.
-pub fn own_answer_field(review: &Review) -> Markup {
+pub fn own_answer_field(review: &Review) -> Html {
     let questions = review.questions();
     let label = match questions.iter().rfind(|question| question.needs_own_answer()) {
         Some(Question::Reveal(names)) => format!("Make my IP address public with {}", names.list()),
@@ -99,7 +99,7 @@ fn deletion_field(index: usize) -> String {
 }
 
 /// The offer to shorten long TTLs, if there are any.
-fn ttl_choice(edit: &PreparedEdit, page: &FormPage) -> Markup {
+fn ttl_choice(edit: &PreparedEdit, page: &FormPage) -> Html {
     let Some(first) = edit.long_ttls.first() else { return html! {} };
     let ttl = first.recommended;
     let effect = if edit.long_ttls.len() == 1 {

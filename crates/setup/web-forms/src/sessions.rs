@@ -154,7 +154,7 @@ impl BrowserSessions {
 
         let port = header_values(request.headers, "host")
             .find_map(|host| host.rsplit_once(':')?.1.parse::<u16>().ok());
-        let port = port.map(|port| format!("-{port}")).unwrap_or_default();
+        let port = port.map_or_default(|port| format!("-{port}"));
         let secure = if is_encrypted(request) { "; Secure" } else { "" };
         let text = format!(
             "{name}{port}={}; Max-Age={lifetime}; HttpOnly; SameSite=Lax{secure}",

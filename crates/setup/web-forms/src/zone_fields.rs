@@ -9,7 +9,7 @@ use dynflare_edit::add::questions::{
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_net::text::idn::to_unicode;
 use dynflare_web_pages::page::{GUIDED_FIELD, PageRoute, hidden, prose};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// The checkbox that adds an offered hostname. Its value is that hostname.
 const OFFERED_FIELD: &str = "also";
@@ -32,7 +32,7 @@ pub(super) fn render(
     edit: &PreparedEdit,
     questions: Option<&AddQuestions>,
     page: &FormPage,
-) -> Markup {
+) -> Html {
     html! {
         (warnings(edit))
         (hidden(GUIDED_FIELD, "true"))
@@ -41,7 +41,7 @@ pub(super) fn render(
 }
 
 /// Why a change concerns other hostnames than the typed ones. This comes first on a page.
-pub(super) fn explanations(edit: &PreparedEdit) -> Markup {
+pub(super) fn explanations(edit: &PreparedEdit) -> Html {
     html! { @for explanation in &edit.explanations { (layout::note(explanation)) } }
 }
 
@@ -50,7 +50,7 @@ pub(super) fn explanations(edit: &PreparedEdit) -> Markup {
 /// [needs at least one](lacks_answer).
 ///
 /// After an error, the ticks show what the user has decided, even if that is none of them.
-pub fn submit_buttons(questions: Option<&AddQuestions>, label: &str, page: &FormPage) -> Markup {
+pub fn submit_buttons(questions: Option<&AddQuestions>, label: &str, page: &FormPage) -> Html {
     let is_open = |questions: &AddQuestions| {
         let has_offer = !questions.offered.is_empty() && questions.offer_default.is_none();
         has_offer && !has_declined_all(questions, page)
@@ -183,7 +183,7 @@ fn initial_answers(questions: &AddQuestions, ticks: &EarlierTicks) -> AddAnswers
     answers
 }
 
-pub(super) fn warnings(edit: &PreparedEdit) -> Markup {
+pub(super) fn warnings(edit: &PreparedEdit) -> Html {
     html! {
         @for warning in &edit.warnings {
             p {
@@ -195,7 +195,7 @@ pub(super) fn warnings(edit: &PreparedEdit) -> Markup {
     }
 }
 
-fn question_fields(questions: &AddQuestions, page: &FormPage) -> Markup {
+fn question_fields(questions: &AddQuestions, page: &FormPage) -> Html {
     // A form that is shown again keeps the user's answers.
     let answers = if is_shown_again(page) {
         read_answers(questions, &page.form)
@@ -209,7 +209,7 @@ fn question_fields(questions: &AddQuestions, page: &FormPage) -> Markup {
     }
 }
 
-fn proxy_fields(questions: &AddQuestions, answers: &AddAnswers, page: &FormPage) -> Markup {
+fn proxy_fields(questions: &AddQuestions, answers: &AddAnswers, page: &FormPage) -> Html {
     html! {
         @if is_shown_again(page) && lacks_proxy_choice(questions, &page.form) {
             (answer_request(
@@ -241,7 +241,7 @@ fn proxy_fields(questions: &AddQuestions, answers: &AddAnswers, page: &FormPage)
     }
 }
 
-fn offered_fields(questions: &AddQuestions, answers: &AddAnswers, form: &FormData) -> Markup {
+fn offered_fields(questions: &AddQuestions, answers: &AddAnswers, form: &FormData) -> Html {
     html! {
         @if lacks_selection(questions, form) {
             (answer_request(
@@ -268,7 +268,7 @@ fn offered_fields(questions: &AddQuestions, answers: &AddAnswers, form: &FormDat
 }
 
 /// It has the focus, so that the browser scrolls to the open question.
-fn answer_request(id: &str, reason: &str, advice: &str) -> Markup {
+fn answer_request(id: &str, reason: &str, advice: &str) -> Html {
     html! {
         div.problem id=(id) role="alert" tabindex="-1" autofocus {
             p { strong { "Nothing was saved yet, because " (reason) } }

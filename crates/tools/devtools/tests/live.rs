@@ -154,7 +154,7 @@ impl Setup {
         let old = format!("{} {host}\n", API_ADDRESSES[0]);
         assert!(hosts.contains(&old), "{host} is not checked");
 
-        let new = address.map(|address| format!("{address} {host}\n")).unwrap_or_default();
+        let new = address.map_or_default(|address| format!("{address} {host}\n"));
         self.etc.file("hosts", &hosts.replace(&old, &new));
     }
 
@@ -252,7 +252,7 @@ async fn every_default_service_and_cloudflare_pass() {
     assert!(expected.iter().all(|check| passed.contains(&check.as_str())), "{}", table.0);
     assert!(table.checks("FAILED").is_empty(), "{}", table.0);
     assert!(table.0.contains("create ok, change ok, name servers ok, delete ok"), "{}", table.0);
-    assert!(setup.cloudflare.records(ZONE).is_empty());
+    assert_eq!(setup.cloudflare.records(ZONE), []);
 
     let all_hosts = format!("{0} of {0} accept a TLS connection", provider_hosts().len());
     assert!(table.0.contains(&all_hosts), "{}", table.0);

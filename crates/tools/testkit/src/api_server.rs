@@ -147,7 +147,7 @@ impl TestCluster {
         while self.try_kubectl(&["get", "--raw", "/readyz"], "").is_err() {
             let has_ended = self.server.try_wait().map_err(|error| error.to_string())?.is_some();
             if has_ended || start.elapsed() > START_TIMEOUT {
-                return Err(self.log.lock().map(|log| log.clone()).unwrap_or_default());
+                return Err(self.log.lock().map_or_default(|log| log.clone()));
             }
             sleep(pause_after(start));
         }

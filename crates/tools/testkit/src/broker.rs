@@ -128,7 +128,7 @@ impl Broker {
 
     /// The log of the broker so far.
     fn log(&self) -> String {
-        self.log.lock().map(|log| log.clone()).unwrap_or_default()
+        self.log.lock().map_or_default(|log| log.clone())
     }
 
     /// Publishes a message that is not retained, to a broker without a login and TLS.

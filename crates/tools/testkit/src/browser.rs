@@ -46,7 +46,7 @@ impl Browser {
 
     fn with(modules: &Path) -> Self {
         let folder = Folder::new();
-        let mut child = Command::new("node")
+        let mut child = Command::new(downloads::node())
             .args(["-e", SCRIPT, "--", CHROMIUM])
             .env("NODE_PATH", modules)
             .envs([("HOME", folder.path()), ("TMPDIR", folder.path())])

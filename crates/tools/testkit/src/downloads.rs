@@ -15,3 +15,8 @@ pub(crate) fn folder(name: &str) -> Result<PathBuf, String> {
         Err(format!("{name} is not installed (`cargo xtask test` downloads it)"))
     }
 }
+
+/// The program of Node.js. The packages from npm were installed with it, so it exists if they do.
+pub(crate) fn node() -> PathBuf {
+    folder("node").expect("it is downloaded before the packages from npm").join("bin/node")
+}

@@ -140,8 +140,7 @@ fn behaviour(state: Arc<Mutex<Dyndns2State>>) -> Handler {
                 value.unwrap_or_default().to_owned()
             };
             let body = String::from_utf8_lossy(request.body()).into_owned();
-            let target =
-                request.uri().path_and_query().map(ToString::to_string).unwrap_or_default();
+            let target = request.uri().path_and_query().map_or_default(ToString::to_string);
             let target = if body.is_empty() { target } else { format!("{target} {body}") };
             let seen = RecordedUpdate {
                 target,

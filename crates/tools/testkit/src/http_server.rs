@@ -143,8 +143,7 @@ where
         async move {
             let (head, body) = request.into_parts();
             // If the request is incomplete, the client has closed the connection.
-            let body =
-                body.collect().await.map(http_body_util::Collected::to_bytes).unwrap_or_default();
+            let body = body.collect().await.map_or_default(http_body_util::Collected::to_bytes);
             let response = behaviour(Request::from_parts(head, body)).await;
             Ok::<_, Infallible>(response.map(Full::new))
         }

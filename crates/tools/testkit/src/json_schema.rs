@@ -1,7 +1,7 @@
 //! Validates JSON with Ajv, which is a dependency of Prism.
 
-use crate::prism;
 use crate::skipped::note_skipped;
+use crate::{downloads, prism};
 use serde_json::{Value, json};
 use std::io::Write;
 use std::process::{Command, Stdio};
@@ -31,7 +31,7 @@ pub fn judge(schema: &Value, instances: &[Value]) -> Option<Vec<Option<String>>>
 fn try_judge(schema: &Value, instances: &[Value]) -> Result<Vec<Option<String>>, String> {
     let modules = prism::modules()?;
     let text = |error: std::io::Error| error.to_string();
-    let mut child = Command::new("node")
+    let mut child = Command::new(downloads::node())
         .args(["-e", SCRIPT])
         .env("NODE_PATH", modules)
         .stdin(Stdio::piped())

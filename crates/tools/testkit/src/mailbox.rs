@@ -68,10 +68,7 @@ impl Mailbox {
         let address = std::iter::from_fn(|| lines.recv_timeout(Duration::from_secs(30)).ok())
             .find_map(|line| line.strip_prefix("LISTENING ").map(str::to_owned));
         let Some(address) = address.and_then(|text| text.parse().ok()) else {
-            panic!(
-                "aiosmtpd does not start: {}",
-                log.lock().map(|log| log.clone()).unwrap_or_default()
-            )
+            panic!("aiosmtpd does not start: {}", log.lock().map_or_default(|log| log.clone()))
         };
         Some(Self { address, child, lines, _directory: directory })
     }

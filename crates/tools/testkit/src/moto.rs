@@ -100,7 +100,7 @@ impl Moto {
                 return Ok(moto);
             }
         }
-        let log = log.lock().map(|log| log.clone()).unwrap_or_default();
+        let log = log.lock().map_or_default(|log| log.clone());
         Err(format!("it does not start: {log}"))
     }
 }

@@ -220,7 +220,7 @@ impl TestNameServer {
 
     /// The log of the server so far.
     pub fn log(&self) -> String {
-        self.log.lock().map(|log| log.clone()).unwrap_or_default()
+        self.log.lock().map_or_default(|log| log.clone())
     }
 
     /// The sorted data of the records with this name and type, in the format of `dig`.

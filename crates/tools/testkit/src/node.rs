@@ -163,7 +163,7 @@ impl Drop for KubernetesNode {
 }
 
 fn resolv_conf(search_domain: Option<&str>) -> String {
-    let search = search_domain.map(|domain| format!("search {domain}\n")).unwrap_or_default();
+    let search = search_domain.map_or_default(|domain| format!("search {domain}\n"));
     format!("nameserver {}\n{search}", KubernetesNode::ADDRESS)
 }
 

@@ -61,7 +61,7 @@ impl NsupdateInfo {
                 return Ok(service);
             }
         }
-        let log = log.lock().map(|log| log.clone()).unwrap_or_default();
+        let log = log.lock().map_or_default(|log| log.clone());
         Err(format!("it does not start: {log}"))
     }
 

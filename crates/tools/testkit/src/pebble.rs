@@ -291,7 +291,7 @@ fn quiet(command: &mut Command) -> &mut Command {
 }
 
 fn text(log: &Mutex<String>) -> String {
-    log.lock().map(|log| log.clone()).unwrap_or_default()
+    log.lock().map_or_default(|log| log.clone())
 }
 
 fn wait(lines: &Receiver<String>, ready: &str) -> Option<()> {

@@ -65,7 +65,7 @@ impl Prism {
         let file = directory.path().join("document.json");
         fs::write(&file, document.to_string()).map_err(text)?;
         let port = port::free().map_err(text)?;
-        let mut child = Command::new("node")
+        let mut child = Command::new(downloads::node())
             .arg(program)
             .args([
                 if upstream.is_some() { "proxy" } else { "mock" },
@@ -92,7 +92,7 @@ impl Prism {
                 return Ok(prism);
             }
         }
-        let log = log.lock().map(|log| log.clone()).unwrap_or_default();
+        let log = log.lock().map_or_default(|log| log.clone());
         Err(format!("it does not start: {log}"))
     }
 

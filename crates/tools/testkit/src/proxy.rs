@@ -104,7 +104,7 @@ impl ReverseProxy {
 
     /// The log of the proxy so far.
     pub fn log(&self) -> String {
-        self.log.lock().map(|log| log.clone()).unwrap_or_default()
+        self.log.lock().map_or_default(|log| log.clone())
     }
 }
 

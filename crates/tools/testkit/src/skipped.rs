@@ -37,7 +37,7 @@ pub enum MachineLimit {
     NoSourceAddress,
     /// The test needs a kernel that reports the peer of a Unix socket in `SO_PEERCRED`.
     NoPeerProcess,
-    /// The test needs x86-64, and the compiler that fits the downloaded standard library.
+    /// The test needs an x86-64 processor.
     NoWindowsBuild,
 }
 
@@ -53,7 +53,7 @@ pub fn skip(limit: MachineLimit) {
         MachineLimit::NoRouterPreference => "the kernel ignores the preference of routers",
         MachineLimit::NoSourceAddress => "the kernel ignores the source address of a datagram",
         MachineLimit::NoPeerProcess => "the kernel does not report the process behind a socket",
-        MachineLimit::NoWindowsBuild => "the build for Windows needs x86-64 and the Rust of CI",
+        MachineLimit::NoWindowsBuild => "the build for Windows needs x86-64",
     });
 }
 

@@ -95,7 +95,7 @@ impl Coturn {
 
     /// The log of the server so far.
     pub fn log(&self) -> String {
-        self.log.lock().map(|log| log.clone()).unwrap_or_default()
+        self.log.lock().map_or_default(|log| log.clone())
     }
 }
 

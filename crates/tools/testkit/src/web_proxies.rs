@@ -185,7 +185,7 @@ impl WebProxy {
         self.process = Some(child);
         let start = Instant::now();
         while TcpStream::connect(("127.0.0.1", api)).is_err() {
-            let log = || self.log.lock().map(|log| log.clone()).unwrap_or_default();
+            let log = || self.log.lock().map_or_default(|log| log.clone());
             assert!(start.elapsed() < START_TIMEOUT, "{:?} does not start:\n{}", self.kind, log());
             sleep(Duration::from_millis(20));
         }

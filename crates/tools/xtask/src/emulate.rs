@@ -58,7 +58,7 @@ mod tests {
             }
         }
 
-        assert!(!modules.is_empty());
+        assert_ne!(modules, [""; 0]);
         for module in modules {
             assert!(TESTS.iter().any(|filter| filter.starts_with(&module)), "{module}");
         }

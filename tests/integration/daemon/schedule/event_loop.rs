@@ -52,7 +52,7 @@ fn wall() -> Timestamp {
 const LATE: Duration = Duration::from_millis(20);
 
 /// Longer than any schedule of a scenario.
-const FOR_EVER: Duration = Duration::from_secs(10 * 365 * 86_400);
+const FOR_EVER: Duration = Duration::from_hours(10 * 365 * 24);
 
 /// What the loop has started and the script has not ended yet.
 #[derive(Default)]

@@ -157,7 +157,7 @@ async fn turning_confirm_off_for_a_name_ends_its_difference_without_an_update() 
     run_again(&world, &["update"]);
 
     assert_option_ends_difference(&world);
-    assert!(world.fake.writes().is_empty());
+    assert_eq!(world.fake.writes(), []);
 
     assert_eq!(run_again(&world, &["set", &format!("home.{ZONE}"), "confirm="]).0, 0);
     let (_, output) = run_again(&world, &["plan"]);
@@ -226,7 +226,7 @@ async fn turning_confirm_off_ends_the_difference_in_a_running_daemon() {
         let text = output.text();
         assert!(output.code == 0 && !text.contains(OTHER_ADDRESS), "{arguments:?}: {text}");
     }
-    assert!(world.fake.writes().is_empty());
+    assert_eq!(world.fake.writes(), []);
 }
 
 /// Makes the updates in the saved state two hours older.

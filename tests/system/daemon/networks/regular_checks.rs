@@ -82,9 +82,8 @@ impl CheckingDaemon {
     }
 
     fn set_in_dns(&self, label: &str, address: Option<&str>) {
-        let addition = address
-            .map(|address| format!("update add {label}.{ZONE} 60 A {address}"))
-            .unwrap_or_default();
+        let addition =
+            address.map_or_default(|address| format!("update add {label}.{ZONE} 60 A {address}"));
         self.bind.change(
             &self.world.lab,
             format!("update delete {label}.{ZONE} A\n{addition}").trim_end(),

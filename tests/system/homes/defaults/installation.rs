@@ -309,7 +309,7 @@ impl<'l> Installation<'l> {
 fn failing_once(api: Handler, countdown: Arc<AtomicUsize>) -> Handler {
     Arc::new(move |request| {
         let count = |left: usize| left.checked_sub(1);
-        match countdown.fetch_update(Ordering::Relaxed, Ordering::Relaxed, count) {
+        match countdown.try_update(Ordering::Relaxed, Ordering::Relaxed, count) {
             Ok(1) => Box::pin(async { reply(502, "Bad gateway") }),
             _ => api(request),
         }

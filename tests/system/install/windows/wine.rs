@@ -46,7 +46,7 @@ pub(super) fn build() -> Option<PathBuf> {
     if !installed(&programs) {
         return None;
     }
-    downloaded("rust-src")?;
+    downloaded("windows-rust")?;
 
     let target =
         Path::new(env!("CARGO_TARGET_TMPDIR")).parent().expect("it is in the target folder");

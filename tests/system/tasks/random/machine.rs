@@ -161,8 +161,7 @@ impl Machine {
 
     /// The path of a file for this process, which is outside the mount namespace.
     fn path(&self, name: &str) -> PathBuf {
-        let root =
-            self.disk.as_ref().map(|disk| format!("/proc/{}/root", disk.id())).unwrap_or_default();
+        let root = self.disk.as_ref().map_or_default(|disk| format!("/proc/{}/root", disk.id()));
         format!("{root}{}", self.folder.path().join(name).display()).into()
     }
 

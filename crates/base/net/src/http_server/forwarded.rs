@@ -217,7 +217,7 @@ mod tests {
                 .into_iter()
                 .chain(x_forwarded_for([text.as_str()].into_iter()))
             {
-                let shown = hop.map(|hop| hop.to_string()).unwrap_or_default();
+                let shown = hop.map_or_default(|hop| hop.to_string());
                 let plain = text.replace('\\', "");
                 assert!(
                     hop.is_none_or(|hop| hop.is_ipv6() || plain.contains(&shown)),

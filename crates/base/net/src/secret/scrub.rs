@@ -105,7 +105,7 @@ fn partial_secret_start(text: &str, credential: &str) -> Option<usize> {
 /// The values in the query of a URL, both encoded and decoded, because the user may have written a
 /// credential into the URL without encoding it.
 pub fn collect_query_values(target: &str) -> Vec<String> {
-    let query = target.split_once('?').map(|(_, query)| query).unwrap_or_default();
+    let query = target.split_once('?').map_or_default(|(_, query)| query);
     let value = |part: &str| {
         // A query may be a single value without a key.
         let encoded = part.split_once('=').map_or(part, |(_, value)| value);

@@ -21,8 +21,7 @@ pub fn name_servers() -> Vec<String> {
     use itertools::Itertools as _;
     use std::net::IpAddr;
 
-    let mut adapters = netdev::get_interfaces();
-    adapters.retain(netdev::Interface::is_up);
+    let mut adapters = netdev::interfaces().filter(netdev::Interface::is_up).collect_vec();
     adapters.sort_by_key(|adapter| !adapter.default);
 
     let mut servers = Vec::new();

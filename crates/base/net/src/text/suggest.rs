@@ -31,9 +31,7 @@ pub fn nearest<'c>(word: &str, candidates: impl IntoIterator<Item = &'c str>) ->
 
 /// The suggestion as the end of a sentence, or an empty text if no word is similar.
 pub fn did_you_mean<'c>(word: &str, candidates: impl IntoIterator<Item = &'c str>) -> String {
-    nearest(word, candidates)
-        .map(|suggestion| format!("; did you mean `{suggestion}`?"))
-        .unwrap_or_default()
+    nearest(word, candidates).map_or_default(|suggestion| format!("; did you mean `{suggestion}`?"))
 }
 
 /// Formats words as a list in a sentence: "`a`, `b` and `c`".

@@ -61,7 +61,7 @@ mod tests {
         for dates in [&inactive, &active] {
             dates.note("api.example.com".to_owned(), &headers);
         }
-        assert!(inactive.offsets().is_empty());
+        assert_eq!(inactive.offsets(), []);
         let ahead = |dates: &ServerClocks| dates.offsets()[0].1;
         let without_age = ahead(&active);
         assert!(without_age < -900_000_000, "{without_age}");

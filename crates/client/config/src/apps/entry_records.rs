@@ -111,8 +111,7 @@ impl DiscoveryDomain {
             record.source = None;
         }
 
-        let errors =
-            self.provider.map(|info| check_provider_support(&record, info)).unwrap_or_default();
+        let errors = self.provider.map_or_default(|info| check_provider_support(&record, info));
         if errors.is_empty() { Ok(record) } else { Err(errors) }
     }
 }

@@ -70,8 +70,7 @@ impl AppOptions {
         let mut values = RecordOptions::clone(&self.values);
         values.replace_one(&label).map_err(|error| vec![error])?;
 
-        let errors =
-            entry.provider.map(|info| check_option_support(&values, info)).unwrap_or_default();
+        let errors = entry.provider.map_or_default(|info| check_option_support(&values, info));
         if !errors.is_empty() {
             return Err(errors);
         }

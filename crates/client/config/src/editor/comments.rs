@@ -15,8 +15,7 @@ pub(super) fn remove_key(table: &mut dyn TableLike, key: &str) -> Option<Item> {
     let above = text_of(table.key(key)?.leaf_decor().prefix()).to_owned();
     let removed = table.remove(key)?;
 
-    let behind =
-        removed.as_value().map(|value| text_of(value.decor().suffix()).trim()).unwrap_or_default();
+    let behind = removed.as_value().map_or_default(|value| text_of(value.decor().suffix()).trim());
     let lines = format!("{above}{behind}");
     let lines = lines.trim_end();
     if lines.is_empty() {

@@ -56,8 +56,7 @@ impl ProxySettings {
         let configured = reader.setting("proxy", None, |value| parse_proxy(value).map(Some));
         if let Some(proxy) = configured.value {
             let name = proxy.is_some().then_some("the setting `proxy`");
-            let default =
-                proxy.map(|proxy| ProxyRules::except(proxy, exceptions)).unwrap_or_default();
+            let default = proxy.map_or_default(|proxy| ProxyRules::except(proxy, exceptions));
             return Self { default: default.into(), name, origin: configured.origin, accounts };
         }
 
@@ -147,5 +146,5 @@ pub(crate) fn parse_proxy(value: &LocatedValue) -> Result<Option<Proxy>, Diagnos
 
 /// Parses the `proxy` of an account or notification target, which is used for all servers.
 pub(crate) fn parse_override(value: &LocatedValue) -> Result<Arc<ProxyRules>, Diagnostic> {
-    Ok(Arc::new(parse_proxy(value)?.map(ProxyRules::always).unwrap_or_default()))
+    Ok(Arc::new(parse_proxy(value)?.map_or_default(ProxyRules::always)))
 }

@@ -53,7 +53,7 @@ impl<'l> ConfiguredNames<'l> {
 pub(super) fn note_definitions(arguments: &mut [RecordSettings], configured: &[RecordSettings]) {
     let by_name = configured.iter().into_group_map_by(|record| record.name());
     for argument in arguments {
-        let entries = by_name.get(argument.name()).map(Vec::as_slice).unwrap_or_default();
+        let entries = by_name.get(argument.name()).map_or_default(Vec::as_slice);
         argument.definition = match find_overridden(argument, entries) {
             Some(entry) => RecordDefinition::Overriding(entry.location.origin()),
             None if entries.is_empty() => RecordDefinition::NewName,

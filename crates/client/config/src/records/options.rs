@@ -459,7 +459,7 @@ fn parse_selection(
 /// The allowed time after which values are written again. No provider expires records so fast that
 /// more than one write per hour is necessary.
 const REFRESH_INTERVALS: RangeInclusive<Duration> =
-    Duration::from_secs(60 * 60)..=Duration::from_secs(365 * 24 * 60 * 60);
+    Duration::from_hours(1)..=Duration::from_hours(365 * 24);
 
 /// Parses the number of seconds after which values are written again.
 pub(crate) fn parse_refresh_interval(value: &LocatedValue) -> Result<u64, Diagnostic> {

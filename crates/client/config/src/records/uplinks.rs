@@ -30,7 +30,7 @@ declare_keys! {
         description: "source IP address, or a list with one IPv4 and one IPv6 address",
     }
     hold_down: Duration {
-        parse: |value| value.duration(Duration::ZERO..=Duration::from_secs(86_400)),
+        parse: |value| value.duration(Duration::ZERO..=Duration::from_hours(24)),
         default: "5m",
         description: "how long the uplink must work again before records with several uplinks \
                       return to it (default: {default})",

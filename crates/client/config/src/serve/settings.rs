@@ -73,7 +73,7 @@ declare_keys! {
     // This is shorter than for detected addresses, because clients know their own address. It only
     // prevents two clients of one name from replacing each other's address all the time.
     flap_window: Duration {
-        parse: |value| value.duration(Duration::ZERO..=Duration::from_secs(24 * 60 * 60)),
+        parse: |value| value.duration(Duration::ZERO..=Duration::from_hours(24)),
         default: "1m",
         description:
             "how long a hostname cannot return to its previous IP address (default: {default})",

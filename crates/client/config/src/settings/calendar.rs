@@ -64,7 +64,7 @@ impl Schedule {
 
 impl Default for Schedule {
     fn default() -> Self {
-        Self::Every(Duration::from_secs(5 * 60))
+        Self::Every(Duration::from_mins(5))
     }
 }
 

@@ -18,7 +18,7 @@ const EVENTS_ONLY: &str = "on events only";
 /// The minimum interval, which limits the load on the sources.
 const MIN_INTERVAL: Duration = Duration::from_secs(10);
 /// The maximum interval.
-const MAX_INTERVAL: Duration = Duration::from_secs(7 * 24 * 60 * 60);
+const MAX_INTERVAL: Duration = Duration::from_hours(7 * 24);
 
 /// Reads all settings of the schedule. The origin shows which key is used.
 pub(crate) fn read(reader: &mut ConfigReader<'_>) -> Setting<Schedule> {

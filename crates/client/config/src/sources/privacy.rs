@@ -109,7 +109,7 @@ impl AllowedOperators {
             };
             let hint = format!(
                 "add {router}`interface`, or your own `echo:` or `tunnel:` source{}",
-                self.provider_source().map(|id| format!(", or `{id}`")).unwrap_or_default()
+                self.provider_source().map_or_default(|id| format!(", or `{id}`"))
             );
             let location = reader.layers.location("pool").or(self.location.as_ref());
             reader.add(Diagnostic::without_location(message).at(location).with_hint(hint));

@@ -13,10 +13,7 @@ fn load(text: &str, limit_seconds: i64) -> Result<(Settings, Vec<ConfigNotice>),
     let loaded =
         load_text(&Environment::default(), &ConfigArguments::default(), file, SecretsToRead::Serve);
     let result = loaded.map_err(|errors| {
-        errors
-            .iter()
-            .take(50)
-            .for_each(|error| assert!(!error.render(ColourMode::Never).is_empty()));
+        errors.iter().take(50).for_each(|error| assert_ne!(error.render(ColourMode::Never), ""));
         assert!(errors.iter().all(|error| !error.to_json().is_null()));
         errors.len()
     });

@@ -21,7 +21,7 @@ fn outcome(result: Loaded) -> Result<Vec<String>, (String, String)> {
             .collect()),
         Err(errors) => {
             let [error] = errors.as_slice() else { panic!("{errors:#?}") };
-            Err((error.message().to_owned(), error.hint().map(str::to_owned).unwrap_or_default()))
+            Err((error.message().to_owned(), error.hint().map_or_default(str::to_owned)))
         }
     }
 }

@@ -22,7 +22,7 @@ fn the_effective_settings_name_the_variables_of_credentials() {
     assert_eq!(origins("providers.route53.access_key_id"), ["$AWS_ACCESS_KEY_ID"]);
     assert_eq!(origins("providers.duckdns.token"), ["$DUCKDNS_TOKEN"]);
     assert!(origins("providers.route53.secret_access_key")[0].contains("dynflare.toml"));
-    assert!(origins("providers.lightsail.access_key_id").is_empty());
+    assert_eq!(origins("providers.lightsail.access_key_id"), [""; 0]);
     assert!(settings.effective().iter().all(|row| !row.value.contains("s3cret")));
 }
 

@@ -380,7 +380,7 @@ fn notes_once_for_each_account_what_its_updates_remove() {
     let expected =
         "each update at PubYun (3322.org) also removes the mail server (MX) of the hostname";
     assert!(note.contains(expected), "{note}");
-    assert!(notes("noip").is_empty());
+    assert_eq!(notes("noip"), [""; 0]);
 }
 
 #[test]

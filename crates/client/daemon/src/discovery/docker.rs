@@ -55,7 +55,7 @@ impl Docker {
         if self.prefix.is_none() {
             let headers = self.api.get("/_ping").await?.headers;
             let version = headers.get("api-version").and_then(|version| version.to_str().ok());
-            self.prefix = Some(version.map(|version| format!("/v{version}")).unwrap_or_default());
+            self.prefix = Some(version.map_or_default(|version| format!("/v{version}")));
         }
         Ok(self.prefix.clone().unwrap_or_default())
     }

@@ -101,7 +101,7 @@ fn read_external_dns(labels: &BTreeMap<&str, &str>, hosts: &mut Vec<String>, app
         hosts.clear();
         return;
     }
-    let mut names = value("hostname").map(split_names).unwrap_or_default();
+    let mut names = value("hostname").map_or_default(split_names);
     match value("ingress-hostname-source").or_else(|| value("gateway-hostname-source")) {
         Some("annotation-only") => hosts.clear(),
         Some("defined-hosts-only") => names.clear(),
@@ -153,7 +153,7 @@ mod tests {
         let app = app(&labels);
         assert_eq!(app.names, ["home.example.org", "www.example.org"]);
         assert_eq!((option(&app, "proxied"), option(&app, "ttl")), (Some("true"), None));
-        assert!(app.problems.is_empty());
+        assert_eq!(app.problems, [""; 0]);
     }
 
     #[test]

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// How long the name servers of a zone are used before the resolver is asked for them again.
-pub(super) const SERVER_REUSE_TIME: Duration = Duration::from_secs(60 * 60);
+pub(super) const SERVER_REUSE_TIME: Duration = Duration::from_hours(1);
 
 impl Daemon {
     /// The input for a round with these records.

@@ -63,7 +63,7 @@ impl Daemon {
         let task = round.map(|round| self.dependencies.actions.withdraw(round));
         self.background.spawn(async move {
             let outcome = OptionFuture::from(task).await;
-            BackgroundOutcome::Withdrawn(outcome.map(|outcome| outcome.records).unwrap_or_default())
+            BackgroundOutcome::Withdrawn(outcome.map_or_default(|outcome| outcome.records))
         });
     }
 

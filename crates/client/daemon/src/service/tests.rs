@@ -133,9 +133,7 @@ async fn the_watchdog_is_notified_twice_per_timeout() {
     }
     let mut without = ServiceManager::default();
     assert!(
-        tokio::time::timeout(Duration::from_secs(86_400), without.wait_for_watchdog())
-            .await
-            .is_err()
+        tokio::time::timeout(Duration::from_hours(24), without.wait_for_watchdog()).await.is_err()
     );
 }
 

@@ -35,7 +35,7 @@ use tokio::time::Instant;
 
 /// The minimum interval between two questions to a built-in operator for one detection path: the
 /// default interval of rounds.
-const MIN_INTERVAL: Duration = Duration::from_secs(5 * 60);
+const MIN_INTERVAL: Duration = Duration::from_mins(5);
 
 /// The same for a question over UDP, which is one small packet to a large public service.
 const MIN_UDP_INTERVAL: Duration = Duration::from_secs(60);
@@ -51,7 +51,7 @@ const UNLIMITED_SOURCE: &str = "stun-cloudflare";
 const UDP_WAIT: Duration = Duration::from_secs(1);
 
 /// How long a source is avoided after it has not answered over UDP.
-const UDP_PAUSE: Duration = Duration::from_secs(60 * 60);
+const UDP_PAUSE: Duration = Duration::from_hours(1);
 
 /// What has become of a question.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

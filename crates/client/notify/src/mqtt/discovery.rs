@@ -157,6 +157,6 @@ mod tests {
 
     #[test]
     fn announces_nothing_without_a_discovery_prefix() {
-        assert!(discovery_messages("", "dynflare", &record("home.example.org")).is_empty());
+        assert_eq!(discovery_messages("", "dynflare", &record("home.example.org")), []);
     }
 }

@@ -30,7 +30,7 @@ const MAX_PAGES: u64 = 1_000;
 /// their purpose: <https://developers.cloudflare.com/fundamentals/api/reference/limits/>.
 const MAX_REQUESTS: usize = 1_200;
 /// The period of that limit.
-const WINDOW: Duration = Duration::from_secs(5 * 60);
+const WINDOW: Duration = Duration::from_mins(5);
 /// Requests that are reserved for writes, so that an update can be completed after its reads.
 const RESERVED_FOR_WRITES: usize = 100;
 

@@ -24,7 +24,7 @@ use std::time::Duration;
 
 /// How long the cache answers. It only needs to serve one round, because the state file keeps each
 /// answer for a day, and an old answer would start that day again.
-const MAX_AGE: Duration = Duration::from_secs(5 * 60);
+const MAX_AGE: Duration = Duration::from_mins(5);
 /// The maximum page size for zones:
 /// <https://developers.cloudflare.com/api/resources/zones/methods/list/>.
 const PAGE_SIZE: u64 = 50;

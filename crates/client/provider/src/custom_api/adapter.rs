@@ -112,7 +112,7 @@ impl CustomApiAdapter {
     }
 
     fn secret(&self, key: &str) -> &str {
-        self.settings.secrets.get(key).map(Secret::expose).unwrap_or_default()
+        self.settings.secrets.get(key).map_or_default(Secret::expose)
     }
 
     /// The fault for a reply that is not a success; `None` for a success.
@@ -315,7 +315,7 @@ impl TemplateValues<'_> {
         let RrSetKey { name, rtype } = self.key;
         match word {
             "name" => name.as_str().to_owned(),
-            "zone" => self.zone.map(ToString::to_string).unwrap_or_default(),
+            "zone" => self.zone.map_or_default(ToString::to_string),
             "host" => self.relative_name().to_owned(),
             "type" => rtype.as_str().to_owned(),
             "ttl" => self.ttl.to_string(),
@@ -328,7 +328,7 @@ impl TemplateValues<'_> {
     /// The name relative to the zone, with `@` for the name of the zone.
     fn relative_name(&self) -> &str {
         let name = self.key.name.as_str();
-        let zone = self.zone.map(DomainName::as_str).unwrap_or_default();
+        let zone = self.zone.map_or_default(DomainName::as_str);
         let Some(prefix) = name.strip_suffix(zone) else { return name };
 
         let relative = prefix.trim_end_matches('.');

@@ -35,7 +35,7 @@ const MAX_JSON_VALUES: usize = 2_000_000;
 /// The maximum number of requests per account in five minutes. Normal operation needs fewer; the
 /// limit stops a program that sends requests in a loop.
 const MAX_REQUESTS: usize = 600;
-const BUDGET_PERIOD: Duration = Duration::from_secs(5 * 60);
+const BUDGET_PERIOD: Duration = Duration::from_mins(5);
 /// Requests that are reserved for writes, so that an update can be completed after its reads.
 const RESERVED_FOR_WRITES: usize = 60;
 

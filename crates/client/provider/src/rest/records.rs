@@ -212,7 +212,7 @@ impl NewRecord<'_> {
 
     /// The TTL as text; empty if it is inherited.
     pub(super) fn ttl_text(&self) -> String {
-        self.ttl.map(|ttl| ttl.to_string()).unwrap_or_default()
+        self.ttl.map_or_default(|ttl| ttl.to_string())
     }
 }
 
@@ -262,7 +262,7 @@ impl<'a> NewRrSet<'a> {
 
     /// The identifier of the existing RRset, or an empty text.
     pub(super) fn id(&self) -> &'a str {
-        self.first().map(|record| record.id.as_str()).unwrap_or_default()
+        self.first().map_or_default(|record| record.id.as_str())
     }
 
     pub(super) fn changes_ttl(&self) -> bool {

@@ -64,7 +64,7 @@ impl ApiResponse {
     /// Masks the session token in a text of this response. If the token is a cookie, the text may
     /// contain only its value.
     pub(super) fn mask_session(&self, text: &str) -> String {
-        let token = self.session_token.as_ref().map(Secret::expose).unwrap_or_default();
+        let token = self.session_token.as_ref().map_or_default(Secret::expose);
         let (_, cookie_value) = token.split_once('=').unwrap_or_default();
         let forms = [token, cookie_value].into_iter();
         mask(text, forms.filter(|form| form.len() >= MIN_SESSION_ID_LENGTH))

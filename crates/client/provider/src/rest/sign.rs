@@ -58,7 +58,7 @@ pub(super) fn canonical_query(request: &ApiRequest) -> String {
 
 /// The body as it is sent; empty if there is none.
 pub(super) fn body_bytes(request: &ApiRequest) -> Vec<u8> {
-    request.payload().map(|(_, body)| body).unwrap_or_default()
+    request.payload().map_or_default(|(_, body)| body)
 }
 
 /// The canonical request of AWS's signature scheme and those derived from it.

@@ -14,7 +14,7 @@ use parking_lot::Mutex;
 use std::time::Duration;
 
 /// How long the cache answers. A shorter time would use up more of a provider's daily quota.
-const MAX_AGE: Duration = Duration::from_secs(24 * 60 * 60);
+const MAX_AGE: Duration = Duration::from_hours(24);
 /// The maximum number of zones in a message.
 const MAX_NAMED_ZONES: usize = 5;
 

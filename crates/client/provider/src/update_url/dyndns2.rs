@@ -22,10 +22,10 @@ use std::time::Duration;
 pub(super) const BASIC: &str = "{username}:{password}";
 
 /// Time to wait after a server error. The protocol says "wait at least 30 minutes".
-const SERVER_ERROR_WAIT: Duration = Duration::from_secs(30 * 60);
+const SERVER_ERROR_WAIT: Duration = Duration::from_mins(30);
 
 /// The maximum time that a server can ask to wait.
-const MAX_WAIT: Duration = Duration::from_secs(24 * 60 * 60);
+const MAX_WAIT: Duration = Duration::from_hours(24);
 
 /// The known return codes, sorted. A line that begins with another word is not a valid reply.
 const CODES: &[Code] = &[

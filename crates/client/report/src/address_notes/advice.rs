@@ -65,8 +65,7 @@ pub(super) fn for_possible_forwarding(term: &str) -> String {
 /// instance's mark, if the provider has marks.
 pub(super) fn for_address_of_interface(owner: Option<&OwnerMark>) -> String {
     let marking = owner
-        .map(|mark| format!(", and write `{mark}` into the comment of each record"))
-        .unwrap_or_default();
+        .map_or_default(|mark| format!(", and write `{mark}` into the comment of each record"));
     format!(
         "to update all addresses of the interface, add `?all` to the source, as in \
          `interface:eth0?all`{marking}; otherwise, delete the record at your DNS provider"

@@ -64,7 +64,7 @@ impl<'a> HistoryTask<'a> {
     /// What was done: `added a.example.org and b.example.org`.
     pub fn sentence(&self) -> String {
         let parts = self.summaries.iter().filter_map(|event| split_at_name(event)).collect_vec();
-        let (start, end) = parts.first().map(|(wording, _)| *wording).unwrap_or_default();
+        let (start, end) = parts.first().map_or_default(|(wording, _)| *wording);
 
         let names = parts.iter().map(|(_, name)| *name).unique().collect_vec();
         format!("{start}{}{end}", join_some(&names))

@@ -391,8 +391,7 @@ pub fn proxy_footnote(status: &DaemonStatus) -> Option<&'static str> {
 fn values_text(record: &RecordStatus) -> String {
     let values = record.values.as_deref().unwrap_or_default().join(" ");
     let proxied = if record.proxied { " (proxied)" } else { "" };
-    let source =
-        record.source.as_ref().map(|source| format!(" (from {source})")).unwrap_or_default();
+    let source = record.source.as_ref().map_or_default(|source| format!(" (from {source})"));
     if values.is_empty() { values } else { format!("{values}{proxied}{source}") }
 }
 
@@ -511,12 +510,9 @@ fn record_table(status: &DaemonStatus, now: Timestamp) -> Option<Block> {
                 state.into_iter().chain(evidence_text(status, record, now)).join(" · "),
                 record,
             ),
-            record.changed.map(|at| format_ago(at, now)).unwrap_or_default(),
+            record.changed.map_or_default(|at| format_ago(at, now)),
             confirmation.unwrap_or_default(),
-            record
-                .next_try
-                .map(|at| format_until(at, now).unwrap_or("now".to_owned()))
-                .unwrap_or_default(),
+            record.next_try.map_or_default(|at| format_until(at, now).unwrap_or("now".to_owned())),
         ];
         cells.iter().map(clean).collect()
     };
@@ -528,8 +524,7 @@ fn answer_table(status: &DaemonStatus) -> Option<Block> {
     let mut rows = Vec::new();
     for address in &status.addresses {
         for ballot in &address.ballots {
-            let duration =
-                ballot.took_ms.map(|duration| format!("{duration} ms")).unwrap_or_default();
+            let duration = ballot.took_ms.map_or_default(|duration| format!("{duration} ms"));
             rows.push(vec![
                 address.label(),
                 clean(&ballot.source),
@@ -555,7 +550,7 @@ fn trigger_table(status: &DaemonStatus, now: Timestamp) -> Option<Block> {
             clean(trigger.description()),
             state,
             fired.to_string(),
-            last.map(|at| format_ago(at, now)).unwrap_or_default(),
+            last.map_or_default(|at| format_ago(at, now)),
         ]
     };
     Block::table(

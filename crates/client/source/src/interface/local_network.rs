@@ -77,9 +77,7 @@ impl LocalNetwork {
 
     /// All usable permanent addresses with the same interface and prefix as this one.
     pub fn permanent_addresses(&self, address: IpAddr, filters: &AddressFilters) -> Vec<IpAddr> {
-        self.judge_prefix(address, &[], filters)
-            .map(|selection| selection.equivalents())
-            .unwrap_or_default()
+        self.judge_prefix(address, &[], filters).map_or_default(|selection| selection.equivalents())
     }
 
     fn judge_prefix(
@@ -143,7 +141,7 @@ mod tests {
         };
         let published: Vec<IpAddr> = published.iter().map(address).collect();
         let found = network.permanent_address(address(&"2001:db8::7e57"), &published, &filters);
-        found.map(|address| address.to_string()).unwrap_or_default()
+        found.map_or_default(|address| address.to_string())
     }
 
     #[test]

@@ -45,7 +45,7 @@ impl RouterEventMode {
 const SUBSCRIPTION_SECONDS: u64 = 1800;
 
 /// The minimum and maximum time until a renewal, whatever duration the router grants.
-const RENEWAL_LIMITS: [Duration; 2] = [Duration::from_secs(10), Duration::from_secs(900)];
+const RENEWAL_LIMITS: [Duration; 2] = [Duration::from_secs(10), Duration::from_mins(15)];
 
 /// The largest notification that is read, in bytes.
 pub const LIMIT: usize = 64 * 1024;

@@ -60,7 +60,7 @@ fn every_voting_row_uses_tls_and_every_row_serves_a_family() {
         );
         assert!(!matches!(row.kind, SourceKind::Stun) || row.v4 == row.v6, "{}", row.id);
         assert!(row.privacy.is_none_or(|page| page.starts_with("https://")));
-        assert!(!row.note.is_empty());
+        assert_ne!(row.note, "");
     }
 }
 

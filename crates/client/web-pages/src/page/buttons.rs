@@ -5,7 +5,7 @@ use crate::page::route::PageRoute;
 use dynflare_messages::hint::HintAction;
 use dynflare_net::text::encoding::percent;
 use itertools::Itertools as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// The options that the page of a name can set.
 const PAGE_OPTIONS: [&str; 5] = ["confirm", "paused", "proxied", "ttl", "type"];
@@ -132,16 +132,16 @@ impl PageFrame {
 
     /// A row of buttons, of which the first is the most important. Only a user who is logged in
     /// gets it.
-    pub fn buttons(&self, buttons: &[PageButton]) -> Markup {
+    pub fn buttons(&self, buttons: &[PageButton]) -> Html {
         self.button_row(buttons, true)
     }
 
     /// The same if the most important button of the page is in another place.
-    pub(super) fn secondary_buttons(&self, buttons: &[PageButton]) -> Markup {
+    pub(super) fn secondary_buttons(&self, buttons: &[PageButton]) -> Html {
         self.button_row(buttons, false)
     }
 
-    fn button_row(&self, buttons: &[PageButton], has_primary: bool) -> Markup {
+    fn button_row(&self, buttons: &[PageButton], has_primary: bool) -> Html {
         let leads_elsewhere =
             |button: &&PageButton| button.request != Request::Link || button.route != self.route;
         let offered = buttons.iter().filter(|button| self.offers(button));
@@ -159,11 +159,11 @@ impl PageFrame {
     }
 
     /// A row of buttons that the user need not press. The caller decides who gets them.
-    pub(super) fn optional_buttons(&self, buttons: &[PageButton]) -> Markup {
+    pub(super) fn optional_buttons(&self, buttons: &[PageButton]) -> Html {
         html! { div.buttons { @for button in buttons { (self.button(button, false)) } } }
     }
 
-    fn button(&self, PageButton { label, route, request }: &PageButton, is_first: bool) -> Markup {
+    fn button(&self, PageButton { label, route, request }: &PageButton, is_first: bool) -> Html {
         let class = if is_first { "primary" } else { "secondary" };
         match request {
             Request::Link => html! { a class=(class) href=(route.address()) { (label) } },

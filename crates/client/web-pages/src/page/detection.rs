@@ -7,7 +7,7 @@ use dynflare_net::text::quantity::pluralize;
 use dynflare_report::history_event::StoredBallot;
 use dynflare_report::status::{AddressStatus, AddressVerdict, DaemonStatus, DetectionSummary};
 use itertools::Itertools;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// Whether the connection does not have this address family. Either a source has reported that, or
 /// no service could be reached and no record fails because of it.
@@ -21,7 +21,7 @@ pub(super) fn render_detection(
     page: PageContent<'_>,
     address: &AddressStatus,
     index: usize,
-) -> Markup {
+) -> Html {
     if is_missing(page.status, address) {
         return html! { p.quiet { (missing_address(address)) } };
     }
@@ -51,7 +51,7 @@ pub(super) fn render_detection(
     }
 }
 
-fn render_answer(ballot: &StoredBallot) -> Markup {
+fn render_answer(ballot: &StoredBallot) -> Html {
     html! {
         tr role="row" {
             th.service role="rowheader" scope="row" {
@@ -73,7 +73,7 @@ fn render_answer(ballot: &StoredBallot) -> Markup {
 }
 
 /// The durations of the last detections in figures.
-fn render_durations(recent: &[DetectionSummary]) -> Markup {
+fn render_durations(recent: &[DetectionSummary]) -> Html {
     let agreed = recent.iter().filter(|detection| detection.agreed);
     let durations = agreed.map(|detection| detection.took_ms).sorted().collect_vec();
     let failed = recent.len() - durations.len();

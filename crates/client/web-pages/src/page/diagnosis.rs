@@ -5,10 +5,10 @@ use crate::page::{PageButton, PageContent, PageRoute, ago, capitalize, section, 
 use dynflare_messages::duration::format_rounded_duration;
 use dynflare_report::status::{DaemonStatus, TriggerStatus, confirmation_text};
 use dynflare_report::words::format_count;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// The complete page.
-pub(super) fn render_diagnosis(page: PageContent<'_>) -> Markup {
+pub(super) fn render_diagnosis(page: PageContent<'_>) -> Html {
     let DaemonStatus { version, started, addresses, .. } = page.status;
     let figures = html! {
         div.card.folds {
@@ -52,8 +52,8 @@ fn render_list(
     id: &str,
     title: &str,
     note: Option<&str>,
-    rows: impl Iterator<Item = (String, Markup)>,
-) -> Markup {
+    rows: impl Iterator<Item = (String, Html)>,
+) -> Html {
     let mut rows = rows.peekable();
     html! {
         @if rows.peek().is_some() {
@@ -70,7 +70,7 @@ fn render_list(
 }
 
 /// How often each service has answered.
-fn render_services(page: PageContent<'_>) -> Markup {
+fn render_services(page: PageContent<'_>) -> Html {
     let rows =
         page.status.counters.sources.iter().map(|(source, [answers, failures, dissents])| {
             let counts = html! {
@@ -84,7 +84,7 @@ fn render_services(page: PageContent<'_>) -> Markup {
 }
 
 /// Whether the name servers return the current values.
-fn render_confirmations(page: PageContent<'_>) -> Markup {
+fn render_confirmations(page: PageContent<'_>) -> Html {
     let rows = page.status.records.iter().filter_map(|record| {
         let result = confirmation_text(record.confirmation.as_ref()?);
         Some((record.record.to_string(), html! { (capitalize(&text(&result))) }))
@@ -92,7 +92,7 @@ fn render_confirmations(page: PageContent<'_>) -> Markup {
     render_list("name-servers", "Name servers", None, rows)
 }
 
-fn render_triggers(page: PageContent<'_>) -> Markup {
+fn render_triggers(page: PageContent<'_>) -> Html {
     let rows = page
         .status
         .triggers
@@ -101,7 +101,7 @@ fn render_triggers(page: PageContent<'_>) -> Markup {
     render_list("triggers", "Triggers", Some("events that start an extra update check"), rows)
 }
 
-fn render_trigger(page: PageContent<'_>, trigger: &TriggerStatus) -> Markup {
+fn render_trigger(page: PageContent<'_>, trigger: &TriggerStatus) -> Html {
     html! {
         @match (trigger.watching, trigger.last) {
             (false, _) => {
@@ -115,7 +115,7 @@ fn render_trigger(page: PageContent<'_>, trigger: &TriggerStatus) -> Markup {
     }
 }
 
-fn render_counters(page: PageContent<'_>) -> Markup {
+fn render_counters(page: PageContent<'_>) -> Html {
     let counters = &page.status.counters;
     let totals = [
         ("Update checks", counters.rounds),

@@ -6,12 +6,12 @@ use crate::page::prose;
 use dynflare_messages::explanation::Explanation;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_report::words::capitalize;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 impl PageFrame {
     /// The cause, the advice, the button and the details. `fallback` applies if the hint has no
     /// action.
-    pub fn explanation(&self, explanation: &Explanation, fallback: Option<&HintAction>) -> Markup {
+    pub fn explanation(&self, explanation: &Explanation, fallback: Option<&HintAction>) -> Html {
         html! { (paragraph(main_sentence(explanation))) (self.solution(explanation, fallback)) }
     }
 
@@ -20,7 +20,7 @@ impl PageFrame {
         &self,
         explanation: &Explanation,
         fallback: Option<&HintAction>,
-    ) -> Markup {
+    ) -> Html {
         let Explanation { cause, hint, .. } = explanation;
         let hint = hint.clone().unwrap_or_default();
         let full_cause = if main_sentence(explanation) == cause { "" } else { cause };
@@ -32,12 +32,12 @@ impl PageFrame {
     }
 
     /// A hint with its button. A user who gets no button reads the command instead.
-    pub fn advice(&self, hint: &Hint) -> Markup {
+    pub fn advice(&self, hint: &Hint) -> Html {
         html! { (self.steps(hint, None)) (details(&[hint.details()])) }
     }
 
     /// The same for a note after a success. Its button must not look like the next step.
-    pub fn optional_advice(&self, hint: &Hint) -> Markup {
+    pub fn optional_advice(&self, hint: &Hint) -> Html {
         match hint.action().and_then(PageButton::of) {
             Some(button) if self.offers(&button) => html! {
                 (paragraph(hint.advice()))
@@ -48,7 +48,7 @@ impl PageFrame {
         }
     }
 
-    fn steps(&self, hint: &Hint, fallback: Option<&HintAction>) -> Markup {
+    fn steps(&self, hint: &Hint, fallback: Option<&HintAction>) -> Html {
         match hint.action().or(fallback).and_then(PageButton::of) {
             Some(button) if self.offers(&button) => {
                 html! { (paragraph(hint.advice())) (self.buttons(&[button])) }
@@ -64,7 +64,7 @@ pub(super) fn main_sentence(explanation: &Explanation) -> &str {
 }
 
 /// Folds these sentences away, unless all are empty.
-fn details(sentences: &[&str]) -> Markup {
+fn details(sentences: &[&str]) -> Html {
     html! {
         @if sentences.iter().any(|sentence| !sentence.is_empty()) {
             details { summary { "Details" } @for sentence in sentences { (paragraph(sentence)) } }
@@ -73,6 +73,6 @@ fn details(sentences: &[&str]) -> Markup {
 }
 
 /// A sentence of a message as a paragraph, unless it is empty.
-pub fn paragraph(sentence: &str) -> Markup {
+pub fn paragraph(sentence: &str) -> Html {
     html! { @if !sentence.is_empty() { p { (prose(&capitalize(sentence))) } } }
 }

@@ -2,10 +2,10 @@
 
 use crate::page::overview::render_addresses;
 use crate::page::{GUIDED_FIELD, PageContent, PageRoute, hidden, paragraph};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// The question, and the address once it is known.
-pub(super) fn render_first_screen(page: PageContent<'_>) -> Markup {
+pub(super) fn render_first_screen(page: PageContent<'_>) -> Html {
     let has_address = page.status.addresses.iter().any(|status| status.address.is_some());
 
     html! {
@@ -22,7 +22,7 @@ pub(super) fn render_first_screen(page: PageContent<'_>) -> Markup {
     }
 }
 
-fn render_fields() -> Markup {
+fn render_fields() -> Html {
     html! {
         div.field {
             p.quiet #names-hint {

@@ -4,12 +4,12 @@
 use crate::page::{PageContent, PageRoute, prose};
 use dynflare_report::follow_status::FollowSwitch;
 use dynflare_report::words::capitalize;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 const NONE_FOLLOW: &str = "unlisted hostnames at Cloudflare do not follow your IP address";
 
 /// The line below the table of hostnames.
-pub(super) fn render_follow_line(page: PageContent<'_>) -> Markup {
+pub(super) fn render_follow_line(page: PageContent<'_>) -> Html {
     let following = &page.status.following;
     let switch = following.switch.as_ref();
     let Some(sentence) = following.sentence().or(switch.map(|_| NONE_FOLLOW)) else {
@@ -37,7 +37,7 @@ pub(super) fn render_follow_line(page: PageContent<'_>) -> Markup {
 }
 
 /// The end of the note about hostnames that were left behind, if the setting is off.
-pub(super) fn render_prevention(page: PageContent<'_>) -> Markup {
+pub(super) fn render_prevention(page: PageContent<'_>) -> Html {
     let Some(switch) = page.status.following.switch.as_ref().filter(|switch| !switch.is_on) else {
         return html! {};
     };

@@ -9,7 +9,7 @@ use dynflare_net::text::encoding::to_base64;
 use hyper::header::{
     CONTENT_SECURITY_POLICY, HeaderName, HeaderValue, REFERRER_POLICY, X_FRAME_OPTIONS,
 };
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 use ring::digest;
 use std::sync::LazyLock;
 
@@ -67,7 +67,7 @@ pub struct PageFrame {
     /// The token for the forms of the session.
     pub token: String,
     /// The result of the task that has led here.
-    pub confirmation: Option<Markup>,
+    pub confirmation: Option<Html>,
     /// Whether the browser has connected over HTTPS or to localhost.
     pub is_secure: bool,
     /// Whether the names come from a variable or from arguments, so that no form can change them.
@@ -82,10 +82,10 @@ pub struct PageBody {
     /// The title of the browser's tab.
     pub title: String,
     /// The content, with its heading.
-    pub main: Markup,
+    pub main: Html,
     /// What a browser without scripts shows instead of "Live". If it is set, the page updates its
     /// part with the ID `content`.
-    pub reload_offer: Option<Markup>,
+    pub reload_offer: Option<Html>,
     /// Whether the tab gets a warning sign.
     pub has_problem: bool,
 }
@@ -110,7 +110,7 @@ impl PageFrame {
     }
 
     /// A form that is posted to this route.
-    pub fn form(&self, route: PageRoute, fields: &Markup) -> Markup {
+    pub fn form(&self, route: PageRoute, fields: &Html) -> Html {
         html! {
             form method="post" action=(route.address()) {
                 (hidden(TOKEN_FIELD, &self.token))
@@ -132,9 +132,9 @@ impl PageFrame {
                     meta name="robots" content="noindex";
                     title { (body.title) " · Dynflare" }
                     link rel="icon" href=(favicon(!body.has_problem));
-                    style { (PreEscaped(STYLE)) }
+                    style { (Html::from_already_escaped_const(STYLE)) }
                     // It runs before the body exists, so that no hidden address is ever drawn.
-                    @if self.viewer != PageViewer::Outsider { script { (PreEscaped(SCRIPT)) } }
+                    @if self.viewer != PageViewer::Outsider { script { (Html::from_already_escaped_const(SCRIPT)) } }
                 }
                 body {
                     (self.render_header(body))
@@ -173,12 +173,12 @@ impl PageFrame {
     }
 
     /// A page that only contains a message.
-    pub fn message(&self, status: u16, title: &str, content: &Markup) -> ServerResponse {
+    pub fn message(&self, status: u16, title: &str, content: &Html) -> ServerResponse {
         let main = html! { h1 { (title) } div.card.panel { (content) } };
         self.respond(status, &PageBody { title: title.to_owned(), main, ..PageBody::default() })
     }
 
-    fn render_header(&self, body: &PageBody) -> Markup {
+    fn render_header(&self, body: &PageBody) -> Html {
         let has_navigation = matches!(self.viewer, PageViewer::Reader | PageViewer::Owner);
         html! {
             header {
@@ -206,7 +206,7 @@ impl PageFrame {
         }
     }
 
-    fn render_navigation(&self) -> Markup {
+    fn render_navigation(&self) -> Html {
         let mut links = vec![(PageRoute::Home, "Status")];
         if self.is_for_owner() {
             links.extend([
@@ -236,7 +236,7 @@ impl PageFrame {
 }
 
 /// A field that the user does not see.
-pub fn hidden(name: &str, value: &str) -> Markup {
+pub fn hidden(name: &str, value: &str) -> Html {
     html! { input type="hidden" name=(name) value=(value); }
 }
 

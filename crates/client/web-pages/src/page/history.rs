@@ -10,7 +10,7 @@ use dynflare_report::history_entries::{
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::words::{join_and, name_or_count};
 use itertools::Itertools as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// The number of entries in the list on the page of a name.
 const SHORT_LIST: usize = 4;
@@ -22,7 +22,7 @@ const LONG_LIST: usize = 20;
 const MAX_LIST: usize = 100;
 
 /// The complete page.
-pub(super) fn render_history(page: PageContent<'_>) -> Markup {
+pub(super) fn render_history(page: PageContent<'_>) -> Html {
     let entries = page.entries(EntryScope::All);
 
     let names = |entry: &HistoryEntry<'_>| text(&name_or_count(&entry.names()));
@@ -34,14 +34,14 @@ pub(super) fn render_history(page: PageContent<'_>) -> Markup {
 }
 
 /// The last events of a page that only has those of one name.
-pub(super) fn render_recent_events(page: PageContent<'_>) -> Markup {
+pub(super) fn render_recent_events(page: PageContent<'_>) -> Html {
     let entries = page.entries(EntryScope::Hostname);
 
     let items = entries.iter().rev().take(SHORT_LIST).map(|entry| render_entry(page, entry, ""));
     section("changes", "Recent events", &render_list(&items.collect_vec()))
 }
 
-fn render_list(items: &[Markup]) -> Markup {
+fn render_list(items: &[Html]) -> Html {
     html! {
         @if items.is_empty() { p.quiet { "None so far" } } @else {
             ol.events.card { @for item in items { (item) } }
@@ -49,7 +49,7 @@ fn render_list(items: &[Markup]) -> Markup {
     }
 }
 
-fn render_long_list(items: impl Iterator<Item = Markup>) -> Markup {
+fn render_long_list(items: impl Iterator<Item = Html>) -> Html {
     let items = items.take(MAX_LIST).collect_vec();
     let (recent, older) = items.split_at(items.len().min(LONG_LIST));
     html! {
@@ -58,7 +58,7 @@ fn render_long_list(items: impl Iterator<Item = Markup>) -> Markup {
     }
 }
 
-fn render_entry(page: PageContent<'_>, entry: &HistoryEntry<'_>, names: &str) -> Markup {
+fn render_entry(page: PageContent<'_>, entry: &HistoryEntry<'_>, names: &str) -> Html {
     let is_current = matches!(entry, HistoryEntry::Address(period) if period.end.is_none());
     let is_incident = matches!(entry, HistoryEntry::Problem(_));
     let content = match entry {
@@ -78,7 +78,7 @@ fn render_entry(page: PageContent<'_>, entry: &HistoryEntry<'_>, names: &str) ->
     }
 }
 
-fn render_period(page: PageContent<'_>, period: &AddressPeriod<'_>) -> Markup {
+fn render_period(page: PageContent<'_>, period: &AddressPeriod<'_>) -> Html {
     let duration = format_rounded_duration(period.end.unwrap_or(page.now).since(period.start));
     html! {
         b { (value(&period.address.to_string())) } " "
@@ -94,7 +94,7 @@ fn render_period(page: PageContent<'_>, period: &AddressPeriod<'_>) -> Markup {
 }
 
 /// The summary, and what has happened to the values.
-fn render_task(task: &HistoryTask<'_>) -> Markup {
+fn render_task(task: &HistoryTask<'_>) -> Html {
     let changes = task.value_changes().map(describe).unique().collect_vec();
     let (shown, others) = changes.split_at(changes.len().min(MAX_DETAILS));
 
@@ -107,7 +107,7 @@ fn render_task(task: &HistoryTask<'_>) -> Markup {
     }
 }
 
-fn render_problem(problem: &HistoryProblem<'_>) -> Markup {
+fn render_problem(problem: &HistoryProblem<'_>) -> Html {
     let has_details = problem.causes.iter().any(|cause| cause.text != cause.short_text);
 
     html! {
@@ -122,7 +122,7 @@ fn render_problem(problem: &HistoryProblem<'_>) -> Markup {
 }
 
 /// A problem without its technical details.
-pub(super) fn render_summary(problem: &HistoryProblem<'_>) -> Markup {
+pub(super) fn render_summary(problem: &HistoryProblem<'_>) -> Html {
     html! {
         strong { (capitalize(&problem.headline())) "." }
         " " (prose(&capitalize(&problem.short_cause()))) "."

@@ -1,7 +1,7 @@
 //! The icons of the page. Each has its own shape, so that its meaning does not depend on the
 //! colour.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// An icon for a state. Its name is the CSS class that colours it.
 #[derive(Clone, Copy, Debug, strum::Display)]
@@ -37,7 +37,7 @@ impl StatusIcon {
     }
 
     /// The icon as a picture. It is decorative, because there is always text next to it.
-    pub fn render(self) -> Markup {
+    pub fn render(self) -> Html {
         let (outline, lines) = self.paths();
         html! {
             svg.icon.(self) viewBox="0 0 16 16" aria-hidden="true" {
@@ -47,18 +47,18 @@ impl StatusIcon {
     }
 
     /// The icon with a text in the same colour.
-    pub fn with_text(self, text: &str) -> Markup {
+    pub fn with_text(self, text: &str) -> Html {
         html! { span.state.(self) { (self.render()) (text) } }
     }
 
     /// The same for a text with code or links.
-    pub(super) fn with_markup(self, content: &Markup) -> Markup {
+    pub(super) fn with_markup(self, content: &Html) -> Html {
         html! { span.state.(self) { (self.render()) span { (content) } } }
     }
 }
 
 /// The flame next to the name of the product.
-pub(super) fn logo() -> Markup {
+pub(super) fn logo() -> Html {
     html! {
         svg.logo viewBox="0 0 16 16" aria-hidden="true" {
             path d="M8 0c1 3 6 5 6 10a6 6 0 0 1-12 0c0-2 1-3.5 2-4.5 0 1.5.5 2.5 1.5 3C5 5 6 2 8 \
@@ -68,7 +68,7 @@ pub(super) fn logo() -> Markup {
 }
 
 /// The cloud in the badge of a proxied hostname.
-pub(super) fn cloud() -> Markup {
+pub(super) fn cloud() -> Html {
     html! {
         svg viewBox="0 0 16 16" aria-hidden="true" {
             path d="M4 13a3.5 3.5 0 0 1-.4-7 4.6 4.6 0 0 1 9 1A3 3 0 0 1 12.5 13z" {}
@@ -77,7 +77,7 @@ pub(super) fn cloud() -> Markup {
 }
 
 /// The crossed-out eye of the switch that hides the addresses and domains.
-pub(super) fn crossed_eye() -> Markup {
+pub(super) fn crossed_eye() -> Html {
     html! {
         svg viewBox="0 0 16 16" aria-hidden="true" {
             path d="M1 8q2.5-4.5 7-4.5T15 8q-2.5 4.5-7 4.5T1 8zM2.5 14l11-12" {}

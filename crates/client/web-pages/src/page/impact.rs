@@ -8,10 +8,10 @@ use dynflare_report::status::{
     DaemonStatus, FailureImpact, ImpactGroup, IpVersions, RecordCondition, RecordImpact,
     RecordState, RecordStatus,
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// One sentence about the worst impact, or nothing if no update fails.
-pub(super) fn render_impact(page: PageContent<'_>) -> Markup {
+pub(super) fn render_impact(page: PageContent<'_>) -> Html {
     html! {
         @if let Some(worst) = ImpactGroup::all(page.status).first() {
             @let sentence = capitalize(&text(&worst.summary(page.now)));
@@ -25,7 +25,7 @@ pub(super) fn render_addresses_of<'a>(
     page: PageContent<'a>,
     impacts: impl Iterator<Item = RecordImpact<'a>>,
     worst: Option<FailureImpact>,
-) -> Markup {
+) -> Html {
     let mut groups = ImpactGroup::among(impacts, page.status);
     groups.retain(|group| group.impact.is_wrong_address() || Some(group.impact) != worst);
     html! { @for group in groups { p { (capitalize(&text(&group.sentence(page.now)))) } } }
@@ -60,7 +60,7 @@ pub(super) fn failing_version<'a>(
 }
 
 /// The state in the row of a failing hostname with these records.
-pub(super) fn render_failure(records: &[&RecordStatus], versions: IpVersions) -> Markup {
+pub(super) fn render_failure(records: &[&RecordStatus], versions: IpVersions) -> Html {
     let failing = match failing_version(records.iter().copied(), versions) {
         Some(version) => format!("{version} failing"),
         None => "Failing".to_owned(),

@@ -7,10 +7,10 @@ use dynflare_report::address_notes::AddressNoteKind;
 use dynflare_report::address_notes::group::NoteGroup;
 use dynflare_report::address_notes::text::MAX_EXPLAINED;
 use itertools::Itertools as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// The section with all notes, or an empty element in its place.
-pub(super) fn render_other_addresses(page: PageContent<'_>) -> Markup {
+pub(super) fn render_other_addresses(page: PageContent<'_>) -> Html {
     let notes = NoteGroup::all(&page.status.other_addresses);
     if notes.is_empty() {
         return html! { div #other-addresses {} };
@@ -36,7 +36,7 @@ fn is_removed(note: &NoteGroup<'_>) -> bool {
     note.first().kind == AddressNoteKind::Removed
 }
 
-fn render_note(note: &NoteGroup<'_>, page: PageContent<'_>) -> Markup {
+fn render_note(note: &NoteGroup<'_>, page: PageContent<'_>) -> Html {
     html! {
         article.card.panel {
             (paragraph(&note.message()))
@@ -50,7 +50,7 @@ fn render_note(note: &NoteGroup<'_>, page: PageContent<'_>) -> Markup {
     }
 }
 
-fn render_buttons(note: &NoteGroup<'_>, page: PageContent<'_>) -> Markup {
+fn render_buttons(note: &NoteGroup<'_>, page: PageContent<'_>) -> Html {
     let add_again = PageButton::add_again(complete_entry(note));
     let dismiss = PageButton::dismiss_note(note.selector());
 

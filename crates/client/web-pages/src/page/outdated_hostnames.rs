@@ -3,10 +3,10 @@
 
 use crate::page::follow_line::render_prevention;
 use crate::page::{PageContent, paragraph, section, text, value};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// The section with these hostnames, or an empty element in its place.
-pub(super) fn render_left_behind(page: PageContent<'_>) -> Markup {
+pub(super) fn render_left_behind(page: PageContent<'_>) -> Html {
     let Some(note) = &page.status.left_behind else {
         return html! { div #left-behind {} };
     };

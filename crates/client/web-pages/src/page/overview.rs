@@ -14,7 +14,7 @@ use dynflare_report::status::{
     AddressStatus, AddressVerdict, DaemonStatus, ImpactGroup, IpVersions, RecordCondition,
     RecordState,
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// The state of the page, for the title.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -70,7 +70,7 @@ pub(super) fn render_overview(
     page: PageContent<'_>,
     state: OverallStatus,
     problems: &[PageProblem<'_>],
-) -> Markup {
+) -> Html {
     if state == OverallStatus::Starting {
         return render_start(page);
     }
@@ -111,7 +111,7 @@ pub(super) fn render_overview(
 }
 
 /// The buttons next to the headline. If one repair ends all failures, it comes first.
-fn render_buttons(page: PageContent<'_>, problems: &[PageProblem<'_>]) -> Markup {
+fn render_buttons(page: PageContent<'_>, problems: &[PageProblem<'_>]) -> Html {
     let add = PageButton::add_name();
     let check = PageButton::check_now(!problems.is_empty());
 
@@ -123,7 +123,7 @@ fn render_buttons(page: PageContent<'_>, problems: &[PageProblem<'_>]) -> Markup
 }
 
 /// The addresses with their votes.
-pub(super) fn render_addresses(page: PageContent<'_>) -> Markup {
+pub(super) fn render_addresses(page: PageContent<'_>) -> Html {
     let (missing, known): (Vec<_>, Vec<_>) = page
         .status
         .addresses
@@ -141,7 +141,7 @@ pub(super) fn render_addresses(page: PageContent<'_>) -> Markup {
 }
 
 /// What happens until the first check has ended.
-fn render_start(page: PageContent<'_>) -> Markup {
+fn render_start(page: PageContent<'_>) -> Html {
     let status = page.status;
     html! {
         section.card.overview #starting aria-labelledby="starting-title" {
@@ -161,7 +161,7 @@ fn render_start(page: PageContent<'_>) -> Markup {
     }
 }
 
-fn render_address(status: &AddressStatus) -> Markup {
+fn render_address(status: &AddressStatus) -> Html {
     html! {
         dl.ipv4[status.family == 4] {
             dt { "Public " (status.label()) }
@@ -289,7 +289,7 @@ fn is_offline(status: &DaemonStatus) -> bool {
 }
 
 /// How often the address is looked up, and the last check of the records.
-fn render_checks(page: PageContent<'_>) -> Markup {
+fn render_checks(page: PageContent<'_>) -> Html {
     let status = page.status;
     let next =
         status.next_check(if status.round.is_some() { "next" } else { "next check" }, page.now);

@@ -14,7 +14,7 @@ use dynflare_report::status::{
     record_impacts,
 };
 use itertools::Itertools as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// How many further causes of a problem its details list.
 const MAX_FURTHER_CAUSES: usize = 5;
@@ -150,7 +150,7 @@ pub(super) fn only_repair(problems: &[PageProblem<'_>]) -> Option<PageButton> {
 }
 
 /// The section with all problems, or an empty element in its place.
-pub(super) fn render_problems(page: PageContent<'_>, problems: &[PageProblem<'_>]) -> Markup {
+pub(super) fn render_problems(page: PageContent<'_>, problems: &[PageProblem<'_>]) -> Html {
     if problems.is_empty() {
         return html! { div #problems {} };
     }
@@ -167,7 +167,7 @@ pub(super) fn render_problems(page: PageContent<'_>, problems: &[PageProblem<'_>
     section("problems", "Problems", &html! { @for card in cards { (card) } })
 }
 
-fn render_problem(page: PageContent<'_>, problem: &PageProblem<'_>, addresses: &Markup) -> Markup {
+fn render_problem(page: PageContent<'_>, problem: &PageProblem<'_>, addresses: &Html) -> Html {
     let records = &problem.records;
     let icon = if problem.is_warning { StatusIcon::Warning } else { StatusIcon::Bad };
     let (hint, next) = next_step(records, problem.explanation.hint.clone(), page.now);

@@ -13,7 +13,7 @@ use dynflare_report::status::{
 };
 use dynflare_report::words::{self, group};
 use itertools::Itertools as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// Up to this many rows, the table is clear without a heading for each domain.
 const MAX_WITHOUT_HEADINGS: usize = 6;
@@ -42,7 +42,7 @@ pub fn name_address(account: &str, name: &str) -> String {
 }
 
 /// The table of all names.
-pub(super) fn render_names(page: PageContent<'_>) -> Markup {
+pub(super) fn render_names(page: PageContent<'_>) -> Html {
     let rows = NameRow::all(page.status);
     let layout = TableLayout {
         has_accounts: !rows.iter().map(|row| &row.worst().record.account).all_equal(),
@@ -89,7 +89,7 @@ fn group_rows(rows: Vec<NameRow<'_>>) -> Vec<(GroupKey, Vec<NameRow<'_>>)> {
     groups
 }
 
-fn render_heading(key: &GroupKey, rows: &[NameRow<'_>], columns: usize) -> Markup {
+fn render_heading(key: &GroupKey, rows: &[NameRow<'_>], columns: usize) -> Html {
     let names = words::pluralize(rows.iter().map(NameRow::name).unique().count(), "hostname");
     html! {
         tr.domain role="row" {
@@ -106,7 +106,7 @@ fn render_heading(key: &GroupKey, rows: &[NameRow<'_>], columns: usize) -> Marku
 }
 
 /// The hostnames of apps that are left alone. Those with the same reason are folded into one line.
-fn render_left_names(status: &DaemonStatus) -> Markup {
+fn render_left_names(status: &DaemonStatus) -> Html {
     let records = status.left_records();
     let mut groups =
         group(records.map(|(reason, record)| ((reason, &record.account), &record.name)));
@@ -132,7 +132,7 @@ fn render_left_names(status: &DaemonStatus) -> Markup {
 }
 
 /// The state of the only name in the status.
-pub(super) fn render_name(page: PageContent<'_>, account: &str) -> Markup {
+pub(super) fn render_name(page: PageContent<'_>, account: &str) -> Html {
     let Some(row) = NameRow::all(page.status).pop() else {
         return html! {
             p.card.panel { (StatusIcon::Waiting.with_text("This hostname is not loaded yet")) }
@@ -154,7 +154,7 @@ pub(super) fn render_name(page: PageContent<'_>, account: &str) -> Markup {
     }
 }
 
-fn render_footnote(page: PageContent<'_>) -> Markup {
+fn render_footnote(page: PageContent<'_>) -> Html {
     html! {
         @if let Some(footnote) = proxy_footnote(page.status) {
             p.remark { (capitalize(footnote)) "." }
@@ -201,7 +201,7 @@ impl<'a> NameRow<'a> {
             .expect("invariant: a row has a record")
     }
 
-    fn render(&self, page: PageContent<'_>, layout: TableLayout) -> Markup {
+    fn render(&self, page: PageContent<'_>, layout: TableLayout) -> Html {
         let RecordStatus { record, app, .. } = self.worst();
         let name = text(&record.name);
         // Only the provider can verify a proxied record, so it is normal that this was a while ago.
@@ -249,11 +249,11 @@ impl<'a> NameRow<'a> {
         self.0.iter().any(|record| record.proxied)
     }
 
-    fn render_badge(&self) -> Markup {
+    fn render_badge(&self) -> Html {
         html! { @if self.is_proxied() { " " span.badge { (cloud()) "Proxied" } } }
     }
 
-    fn render_values(&self) -> Markup {
+    fn render_values(&self) -> Html {
         let published = self.0.iter().filter(|record| record.has_values()).collect_vec();
         let is_partly_proxied = published.iter().any(|record| !record.proxied);
 
@@ -287,7 +287,7 @@ impl<'a> NameRow<'a> {
         }
     }
 
-    fn render_state(&self, page: PageContent<'_>, versions: IpVersions) -> Markup {
+    fn render_state(&self, page: PageContent<'_>, versions: IpVersions) -> Html {
         let is_partly_paused =
             self.0.iter().any(|record| record.condition() == RecordCondition::Paused);
         let worst = self.worst();
@@ -315,20 +315,20 @@ impl<'a> NameRow<'a> {
         }
     }
 
-    fn render_last_change(&self, page: PageContent<'_>) -> Markup {
+    fn render_last_change(&self, page: PageContent<'_>) -> Html {
         let changed = self.0.iter().filter_map(|record| record.changed).max();
         changed.map_or_else(|| html! { span.quiet { "not changed yet" } }, |at| ago(page, at))
     }
 }
 
 /// How it is known that these records are up to date, unless the last check has seen them in DNS.
-fn render_evidence(page: PageContent<'_>, records: &[&RecordStatus]) -> Markup {
+fn render_evidence(page: PageContent<'_>, records: &[&RecordStatus]) -> Html {
     let remarks = records.iter().filter_map(|one| listed_evidence(page.status, one, page.now));
     html! { @for remark in remarks.unique() { (render_note(&remark)) } }
 }
 
 /// A line below the state.
-fn render_note(remark: &str) -> Markup {
+fn render_note(remark: &str) -> Html {
     html! { " " small.quiet.note { (capitalize(&text(remark))) } }
 }
 

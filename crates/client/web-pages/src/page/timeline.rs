@@ -20,14 +20,14 @@ use dynflare_report::history_entries::{
 use dynflare_report::status::{FailureImpact, RecordStatus};
 use dynflare_report::words::name_or_count;
 use itertools::Itertools as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::ops::Range;
 
 /// The maximum number of addresses, and of problems, in a tooltip and below the bars.
 const MAX_ITEMS: usize = 3;
 
 /// The timeline with a summary in words, unless no address and no problem is known.
-pub(super) fn render_timeline(page: PageContent<'_>) -> Markup {
+pub(super) fn render_timeline(page: PageContent<'_>) -> Html {
     let month_ago = page.now.minus(MONTH);
     let mut periods = Vec::new();
     let mut problems = Vec::new();
@@ -81,7 +81,7 @@ pub(super) fn render_timeline(page: PageContent<'_>) -> Markup {
 
 /// The bars of a part, with its label and its tooltip. The content security policy forbids styles
 /// in attributes, so a part gets its width from the number of its bars.
-fn render_part(page: PageContent<'_>, part: &TimelinePart<'_>) -> Markup {
+fn render_part(page: PageContent<'_>, part: &TimelinePart<'_>) -> Html {
     html! {
         li.(part_class(part)).late[part.is_in_second_half()] tabindex="0" {
             div.label aria-hidden="true" { (render_label(part)) }
@@ -112,7 +112,7 @@ fn part_class(part: &TimelinePart<'_>) -> &'static str {
 }
 
 /// The latest address, preferably the short one of IPv4. The style hides it if it does not fit.
-fn render_label(part: &TimelinePart<'_>) -> Markup {
+fn render_label(part: &TimelinePart<'_>) -> Html {
     let latest = part.addresses.iter().max_by_key(|one| one.address.is_ipv4());
     html! {
         @if let Some(latest) = latest.filter(|_| part.problems.is_empty() && part.gaps.is_empty()) {
@@ -122,7 +122,7 @@ fn render_label(part: &TimelinePart<'_>) -> Markup {
 }
 
 /// The last items, and the number of the others.
-fn render_latest<T>(items: &[T], noun: &str, render: impl Fn(&T) -> Markup) -> Markup {
+fn render_latest<T>(items: &[T], noun: &str, render: impl Fn(&T) -> Html) -> Html {
     let (earlier, latest) = items.split_at(items.len().saturating_sub(MAX_ITEMS));
     html! {
         @for item in latest { (render(item)) }
@@ -132,7 +132,7 @@ fn render_latest<T>(items: &[T], noun: &str, render: impl Fn(&T) -> Markup) -> M
     }
 }
 
-fn render_problem(page: PageContent<'_>, problem: &HistoryProblem<'_>) -> Markup {
+fn render_problem(page: PageContent<'_>, problem: &HistoryProblem<'_>) -> Html {
     let end = Some(problem.time.end).filter(|end| *end < page.now);
     html! {
         p {
@@ -145,7 +145,7 @@ fn render_problem(page: PageContent<'_>, problem: &HistoryProblem<'_>) -> Markup
     }
 }
 
-fn render_gap(page: PageContent<'_>, gap: &Range<Timestamp>) -> Markup {
+fn render_gap(page: PageContent<'_>, gap: &Range<Timestamp>) -> Html {
     html! {
         p {
             b { (describe_gap(gap)) } " "
@@ -154,7 +154,7 @@ fn render_gap(page: PageContent<'_>, gap: &Range<Timestamp>) -> Markup {
     }
 }
 
-fn render_address(page: PageContent<'_>, address: &TimelineAddress) -> Markup {
+fn render_address(page: PageContent<'_>, address: &TimelineAddress) -> Html {
     html! {
         p {
             b { (value(&address.address.to_string())) } " "
@@ -163,7 +163,7 @@ fn render_address(page: PageContent<'_>, address: &TimelineAddress) -> Markup {
     }
 }
 
-fn render_times(page: PageContent<'_>, start: Option<Timestamp>, end: Option<Timestamp>) -> Markup {
+fn render_times(page: PageContent<'_>, start: Option<Timestamp>, end: Option<Timestamp>) -> Html {
     html! {
         @match (start, end) {
             (Some(start), Some(end)) if start < end => {
@@ -177,7 +177,7 @@ fn render_times(page: PageContent<'_>, start: Option<Timestamp>, end: Option<Tim
 }
 
 /// The latest problems that are over. The page shows the current ones with their solutions instead.
-fn render_past_problems(page: PageContent<'_>, problems: &[HistoryProblem<'_>]) -> Markup {
+fn render_past_problems(page: PageContent<'_>, problems: &[HistoryProblem<'_>]) -> Html {
     let past = problems.iter().filter(|problem| problem.state != ProblemState::Lasts);
     let latest = past.rev().take(MAX_ITEMS + 1).collect_vec();
 

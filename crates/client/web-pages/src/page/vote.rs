@@ -5,7 +5,7 @@ use dynflare_net::text::quantity::pluralize;
 use dynflare_report::history_event::StoredBallot;
 use dynflare_report::status::{AddressStatus, AddressVerdict};
 use itertools::Itertools as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::BTreeMap;
 
 /// The part that a service had in the vote. If an operator has several answers, the first kind
@@ -88,7 +88,7 @@ impl<'a> Vote<'a> {
 
     /// One dot for each operator. The words after each group explain its dots, also to a screen
     /// reader. With a majority, a failed service is no problem, so it is not red.
-    pub(super) fn render(&self) -> Markup {
+    pub(super) fn render(&self) -> Html {
         // During an outage, all services are tried, and a long row of crosses would add nothing.
         if self.0.keys().eq([&Part::Failed]) {
             return html! { span.vote { (self.summary()) } };

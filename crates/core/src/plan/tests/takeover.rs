@@ -42,7 +42,7 @@ fn managed_records_are_updated_and_deleted() {
 #[test]
 fn foreign_records_do_not_prevent_a_deletion() {
     let plan = plan_records(&[record("1", "192.0.2.1", "")], &untouchable(&[])).expect("a plan");
-    assert!(plan.steps.is_empty());
+    assert_eq!(plan.steps, []);
     let plan = plan_rrset(&rrset(300, &["192.0.2.1"]), &untouchable(&[]), &[]).expect("a plan");
     assert_eq!(plan.step, None);
 }

@@ -80,7 +80,7 @@ fn two_named_instances_end_with_one_record_each() {
                     desired.reverse();
                 }
                 records = records.and_then(|records| take_turns(records, &desired));
-                let current = records.as_deref().map(contents).unwrap_or_default();
+                let current = records.as_deref().map_or_default(contents);
                 assert!(
                     records.is_none() || desired.iter().all(|one| current.contains(&one.values[0]))
                 );

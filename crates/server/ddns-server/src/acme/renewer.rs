@@ -27,11 +27,11 @@ const LOCK_RETRY_INTERVAL: Duration = Duration::from_secs(60);
 
 /// The interval between requests for renewal information if the last one returned none (RFC 9773
 /// §4.3.3).
-const SUGGESTION_INTERVAL: Duration = Duration::from_secs(6 * 3600);
+const SUGGESTION_INTERVAL: Duration = Duration::from_hours(6);
 
 /// The limits for the interval that the authority requests (RFC 9773 §4.3.2).
 const SUGGESTION_INTERVAL_LIMITS: (Duration, Duration) =
-    (Duration::from_secs(60), Duration::from_secs(86_400));
+    (Duration::from_secs(60), Duration::from_hours(24));
 
 /// Runs the renewal loop, and restarts it after a panic, because the certificate would otherwise
 /// expire.

@@ -15,11 +15,11 @@ use std::time::{Duration, SystemTime};
 const FIRST_WAIT: Duration = Duration::from_secs(120);
 
 /// The longest wait between attempts.
-const MAX_WAIT: Duration = Duration::from_secs(6 * 3600);
+const MAX_WAIT: Duration = Duration::from_hours(6);
 
 /// The longest wait while the authority cannot be reached. Such attempts do not count toward its
 /// limits.
-const MAX_WAIT_UNCOUNTED: Duration = Duration::from_secs(30 * 60);
+const MAX_WAIT_UNCOUNTED: Duration = Duration::from_mins(30);
 
 /// After this many failures within [`FAILURE_WINDOW`], the next attempt waits until the span is
 /// over, even after a restart. (Let's Encrypt allows five failed validations of a name per hour.)
@@ -29,10 +29,10 @@ const MAX_FAILURES: usize = 4;
 const FAILURE_WINDOW: Duration = Duration::from_secs(3600);
 
 /// The minimum time between a new certificate and its renewal.
-const MAX_RENEWAL_DELAY: Duration = Duration::from_secs(12 * 3600);
+const MAX_RENEWAL_DELAY: Duration = Duration::from_hours(12);
 
 /// The longest wait that an authority can request.
-const MAX_REQUESTED_WAIT: Duration = Duration::from_secs(7 * 86_400);
+const MAX_REQUESTED_WAIT: Duration = Duration::from_hours(7 * 24);
 
 /// A time span. `start` is before `end`.
 #[derive(Clone, Copy, Debug)]

@@ -170,6 +170,6 @@ impl StoredAcmeState {
     /// The earliest renewal. A time too far in the future comes from a wrong clock and is ignored.
     pub(super) fn earliest_allowed_renewal(&self, now: SystemTime) -> SystemTime {
         let until = UNIX_EPOCH.checked_add(Duration::from_secs(self.rest_until.as_secs()));
-        until.filter(|until| *until <= now + Duration::from_secs(86_400)).unwrap_or(UNIX_EPOCH)
+        until.filter(|until| *until <= now + Duration::from_hours(24)).unwrap_or(UNIX_EPOCH)
     }
 }

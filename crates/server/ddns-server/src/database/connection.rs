@@ -240,7 +240,7 @@ impl TlsConnect<Socket> for TlsHandshake {
             let stream = connector.connect(server, socket).await.map_err(|error| {
                 let error = self.network.trust_store().note_failed_handshake(&self.server, &error);
                 let fault = error.into_fault(RequestEffect::Read);
-                let hint = fault.hint.map(|hint| format!("; {hint}")).unwrap_or_default();
+                let hint = fault.hint.map_or_default(|hint| format!("; {hint}"));
                 io::Error::other(fault.what + &hint)
             })?;
             Ok(Box::new(stream) as EncryptedSocket)

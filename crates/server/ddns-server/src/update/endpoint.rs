@@ -44,7 +44,7 @@ const MAX_LOGIN_TIME: Duration = Duration::from_secs(5);
 
 /// The time at which this process starts its clock, so that earlier logins at other instances have
 /// a time, too.
-const MAX_LOGIN_AGE: Duration = Duration::from_secs(24 * 60 * 60);
+const MAX_LOGIN_AGE: Duration = Duration::from_hours(24);
 
 /// The time limit for a response. Slightly longer than that of the handler, whose own response is
 /// more precise.
@@ -102,8 +102,7 @@ impl State {
             }
             (None, _) => DigestKey::fresh()?,
         };
-        let shared =
-            settings.shared_logins.as_ref().map(|store| store.known_accounts()).unwrap_or_default();
+        let shared = settings.shared_logins.as_ref().map_or_default(|store| store.known_accounts());
         // Accounts in the configuration take precedence over shared ones.
         let names: HashSet<&str> = settings.accounts.iter().map(|account| &*account.name).collect();
         let is_new = |account: &&UpdateAccount| !names.contains(&*account.name);

@@ -283,7 +283,7 @@ fn instructions(
 ) -> String {
     let NewServer { zone, host, .. } = plan;
     let folder = shell::quote_path(&arguments.into);
-    let parent = zone.parent().map(|parent| parent.to_string()).unwrap_or_default();
+    let parent = zone.parent().map_or_default(|parent| parent.to_string());
     // `enable --now` would leave the units enabled if another server has their ports. After a reboot,
     // they would start first, and that server would fail.
     let units = "dynflare-serve.socket dynflare-serve.service";

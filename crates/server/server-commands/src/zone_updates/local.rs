@@ -23,8 +23,7 @@ impl LocalProvider {
     /// The addresses of a record.
     pub(super) fn addresses(&self, key: &RrSetKey) -> Vec<IpAddr> {
         let set = self.0.load().rrset(&key.name, key.rtype);
-        set.map(|set| set.values.iter().filter_map(|value| value.parse().ok()).collect())
-            .unwrap_or_default()
+        set.map_or_default(|set| set.values.iter().filter_map(|value| value.parse().ok()).collect())
     }
 
     /// The number of names with records below this one, counted up to `limit`.

@@ -76,11 +76,11 @@ pub(super) enum RetryScope {
 /// The delay if a retry only helps after the user has changed something. The update is still
 /// retried occasionally, because the change may be made at the provider. New settings cause an
 /// immediate retry.
-const AFTER_CHANGE: Duration = Duration::from_secs(60 * 60);
+const AFTER_CHANGE: Duration = Duration::from_hours(1);
 
 /// The delay if the provider has blocked the account, because further requests would extend the
 /// block.
-const AFTER_HUMAN: Duration = Duration::from_secs(6 * 60 * 60);
+const AFTER_HUMAN: Duration = Duration::from_hours(6);
 
 /// Converts the event of a record to its result.
 pub(super) fn to_write_outcome(event: &RecordEvent) -> WriteOutcome {

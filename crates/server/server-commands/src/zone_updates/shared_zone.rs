@@ -68,7 +68,7 @@ const PROBE_INTERVAL: Duration = Duration::from_secs(3);
 
 /// How long an update waits for an instance that permits it. During a reload, instances can have
 /// different accounts.
-const UNPERMITTED_TIMEOUT: Duration = Duration::from_secs(10 * 60);
+const UNPERMITTED_TIMEOUT: Duration = Duration::from_mins(10);
 
 type UpdateSender = oneshot::Sender<UpdateOutcome>;
 

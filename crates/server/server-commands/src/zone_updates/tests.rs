@@ -68,7 +68,7 @@ impl RrSetAdapter for Fake {
         if self
             .0
             .stalled_writes
-            .fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1))
+            .try_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1))
             .is_ok()
         {
             return Err(Fault::new(FaultClass::Unconfirmed, "no response"));

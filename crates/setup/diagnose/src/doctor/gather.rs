@@ -100,7 +100,7 @@ async fn check_with_accounts(
         let unforeseen_reads = providers::unforeseen_reads(settings, network, &adapters);
 
         let events = plan.as_deref().unwrap_or_default();
-        let history = history.as_ref().map(|history| &history.events[..]).unwrap_or_default();
+        let history = history.as_ref().map_or_default(|history| &history.events[..]);
         let checks = check_after_plan(events, history, settings, &saved_state, &adapters, network);
         let further = Box::pin(checks).await;
         (plan, unforeseen_reads, further)

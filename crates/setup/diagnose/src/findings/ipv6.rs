@@ -75,7 +75,7 @@ fn judge_detected_address(selection: &AddressSelection, detected: IpAddr) -> Fin
             .hint("no action needed if this is the address of a tunnel or another machine");
     };
 
-    let stable = chosen.map(|chosen| format!("; {chosen} is stable")).unwrap_or_default();
+    let stable = chosen.map_or_default(|chosen| format!("; {chosen} is stable"));
     let finding = match reason {
         UnselectedReason::Temporary => Finding::note(
             Ipv6,

@@ -193,7 +193,7 @@ mod tests {
                 .map(|finding| finding.message())
                 .collect()
         };
-        assert!(messages(&[is_unread()]).is_empty());
+        assert_eq!(messages(&[is_unread()]), [""; 0]);
         let expected = "no sign of another client that changes the records that could be read";
         assert_eq!(messages(&[is_unread(), event()]), [expected]);
     }

@@ -50,7 +50,7 @@ impl SavedFacts {
 
         Self {
             addresses: parse(values),
-            unpublished: details.map(|details| parse(&details.desired)).unwrap_or_default(),
+            unpublished: details.map_or_default(|details| parse(&details.desired)),
             failure: cause.cloned(),
             is_left_behind: false,
         }

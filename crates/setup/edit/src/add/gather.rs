@@ -327,7 +327,7 @@ fn record_facts(event: &RecordEvent, verdict: &RecordEvent, in_dns: &DnsAnswers)
 
     NewRecordFacts {
         content: known.map_or(RecordContent::Unknown, |set| content(event, &set.values)),
-        existing: listed.map(|set| parse_addresses(&set.values)).unwrap_or_default(),
+        existing: listed.map_or_default(|set| parse_addresses(&set.values)),
         desired: parse_addresses(event.desired_values()),
         has_public_address: has_public_address(event),
         finds_no_address: event.desired_values().is_empty()

@@ -83,7 +83,7 @@ impl ConfigDraft {
 fn literal_secrets(file: &ConfigEditor) -> BTreeSet<String> {
     let mut paths = Vec::new();
     for name in file.keys(&["providers"]) {
-        for key in provider_of(file, name).map(secret_keys).unwrap_or_default() {
+        for key in provider_of(file, name).map_or_default(secret_keys) {
             paths.push(["providers", name, key]);
         }
         paths.push(["providers", name, "proxy"]);

@@ -14,7 +14,7 @@ use tokio::time::Instant;
 const ADDRESS_VALIDITY: Duration = Duration::from_secs(10);
 
 /// For how long it assumes that IPv6 is still broken.
-const SILENCE_VALIDITY: Duration = Duration::from_secs(5 * 60);
+const SILENCE_VALIDITY: Duration = Duration::from_mins(5);
 
 /// The detections of a task's plans, each with the end of its validity.
 #[derive(Clone, Default)]

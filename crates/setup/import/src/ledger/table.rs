@@ -292,7 +292,7 @@ impl SettingTable {
 
     /// The items of a list of any values.
     pub(crate) fn items(&self, key: &str) -> &[Node] {
-        self.read(key).map(|setting| setting.entry.node.items()).unwrap_or_default()
+        self.read(key).map_or_default(|setting| setting.entry.node.items())
     }
 
     /// A nested table, which is empty if the key is not set.

@@ -49,7 +49,7 @@ pub(super) fn account_of_server(
     };
     if path.is_some_and(|path| path != SCRIPT) {
         let reason = "Dynflare knows this server, and uses its usual request instead of your path";
-        let limits = row.provider_note().map(|note| format!("; {note}")).unwrap_or_default();
+        let limits = row.provider_note().map_or_default(|note| format!("; {note}"));
         draft.report_changed(scalar, format!("{reason}{limits}"));
     }
     mapping::account_from_rows(draft, scalar, &[row], credentials)

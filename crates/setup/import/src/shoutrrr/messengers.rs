@@ -19,7 +19,7 @@ pub(crate) const EXAMPLE_TOPIC_REMARK: &str = "the topic is the example from the
 /// Discord shows.
 pub(super) fn discord(url: &mut NotificationUrl) -> UrlTargets {
     let thread = url.take_with(&["thread", "thread_id"], |text| text.parse::<u64>().ok());
-    let thread = thread.map(|id| format!("?thread_id={id}")).unwrap_or_default();
+    let thread = thread.map_or_default(|id| format!("?thread_id={id}"));
 
     let webhook = if url.scheme == "https" {
         format!("https://{}{}{thread}", url.host, url.raw_path)

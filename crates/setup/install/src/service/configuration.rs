@@ -111,7 +111,7 @@ fn check_as_service(
     }
 
     let config = ServiceConfig {
-        files: draft.map(changed_files).unwrap_or_default(),
+        files: draft.map_or_default(changed_files),
         secrets: (!environment.is_for_service()).then(|| secrets.clone()),
         has_page: ConfigEditor::parse(&text)
             .is_some_and(|file| file.get(&["page_password"]).is_some()),

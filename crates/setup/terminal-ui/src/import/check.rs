@@ -25,7 +25,7 @@ pub(super) fn has_valid_values(imported: &mut ImportedConfig) -> bool {
 
     for error in errors.iter().filter(|error| error.is_error()) {
         let line = error.location.as_ref().map_or(1, ConfigLocation::line);
-        let hint = error.hint().map(|hint| format!("; {hint}")).unwrap_or_default();
+        let hint = error.hint().map_or_default(|hint| format!("; {hint}"));
         imported.note_error(line, &format!("{}{hint}", error.message()));
     }
     false

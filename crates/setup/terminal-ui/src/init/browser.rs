@@ -31,7 +31,7 @@ use tokio::sync::mpsc;
 use tokio::time::timeout;
 
 /// How long the form stays open without a request.
-const IDLE_TIMEOUT: Duration = Duration::from_secs(15 * 60);
+const IDLE_TIMEOUT: Duration = Duration::from_mins(15);
 
 /// How long a second click on the last button still gets the result.
 const SECOND_CLICK_TIME: Duration = Duration::from_secs(1);

@@ -106,7 +106,7 @@ async fn prompt_for_provider(
         let preferred = suggested.unwrap_or(&dynflare_provider::cloudflare::INFO).id;
         prompt::choice("DNS provider: ", items.collect(), preferred, no_match).await?.to_owned()
     } else {
-        let default = suggested.map(|info| format!(" [{}]", info.id)).unwrap_or_default();
+        let default = suggested.map_or_default(|info| format!(" [{}]", info.id));
         prompt::line(&format!("DNS provider (for example cloudflare; ? for a list){default}: "))
             .await?
     };

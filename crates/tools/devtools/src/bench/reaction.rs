@@ -267,7 +267,7 @@ impl HomeDaemon {
         let right = [address.to_string()];
         while bind.read(lab, LabHost::INTERNET, (&format!("home.{ZONE}"), "A")) != right {
             if Instant::now() > end {
-                let log = self.daemon.as_ref().map(TestProcess::log).unwrap_or_default();
+                let log = self.daemon.as_ref().map_or_default(TestProcess::log);
                 return Err(format!("the name server did not return {address} in time: {log}"));
             }
         }

@@ -23,10 +23,10 @@ const WARM_UP: u32 = 200;
 /// The speed of the simulated clock. A day takes ten minutes.
 const CLOCK_SPEED: u32 = 144;
 
-const DAY: Duration = Duration::from_secs(24 * 60 * 60);
+const DAY: Duration = Duration::from_hours(24);
 
 /// The simulated time before the first measurement of the day.
-const SETTLING_TIME: Duration = Duration::from_secs(60 * 60);
+const SETTLING_TIME: Duration = Duration::from_hours(1);
 
 /// How long the idle daemon is measured.
 const IDLE_TIME: Duration = Duration::from_secs(60);

@@ -36,7 +36,7 @@ const CONNECTIONS: [Connection; 4] = [
 const TRAFFIC_LIMIT: u64 = 200_000_000;
 
 /// The default of `audit_interval`, after which everything repeats.
-const IDLE_TIME: Duration = Duration::from_secs(60 * 60);
+const IDLE_TIME: Duration = Duration::from_hours(1);
 const HOURS_PER_MONTH: u64 = 30 * 24;
 
 const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";

@@ -94,7 +94,7 @@ fn commands(parent: &Command) -> impl Iterator<Item = &Command> {
 }
 
 fn description(command: &Command) -> String {
-    command.get_about().map(ToString::to_string).unwrap_or_default()
+    command.get_about().map_or_default(ToString::to_string)
 }
 
 /// Adds a table of arguments, unless there are none.
@@ -106,8 +106,8 @@ fn add_options<'a>(arguments: impl Iterator<Item = &'a Arg>, page: &mut String) 
     }
     let has_positional = arguments.iter().any(|argument| argument.is_positional());
     let rows = arguments.iter().map(|argument| {
-        let short = argument.get_short().map(|letter| format!("`-{letter}`, ")).unwrap_or_default();
-        let help = argument.get_help().map(ToString::to_string).unwrap_or_default();
+        let short = argument.get_short().map_or_default(|letter| format!("`-{letter}`, "));
+        let help = argument.get_help().map_or_default(ToString::to_string);
         vec![format!("{short}`{}`", argument.to_string().trim()), help]
     });
     add_table(page, &[if has_positional { "argument" } else { "option" }, "description"], rows);

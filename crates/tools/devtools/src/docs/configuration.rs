@@ -69,7 +69,7 @@ pub(super) fn page() -> String {
         let title = group[0].group;
         write_to(&mut page, format_args!("\n## {title}\n"));
         let rows = group.iter().map(|setting| {
-            let option = setting.argument.map(|name| format!("`{name}`")).unwrap_or_default();
+            let option = setting.argument.map_or_default(|name| format!("`{name}`"));
             let variables =
                 setting.variables.iter().map(|name| format!("; also the variable `{name}`"));
             let description = std::iter::once(setting.description()).chain(variables).collect();

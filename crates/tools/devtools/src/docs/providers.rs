@@ -125,8 +125,7 @@ fn add_provider(info: &ProviderInfo, page: &mut String) {
             "a simulated server, based on other clients".to_owned()
         }
     };
-    let replies =
-        published_replies(info.id).map(|replies| format!("; {replies}")).unwrap_or_default();
+    let replies = published_replies(info.id).map_or_default(|replies| format!("; {replies}"));
     write_to(page, format_args!("* Tested with: {evidence}{replies}\n"));
     if let Some(trial) = info.server_trial {
         write_to(page, format_args!("* One trial of {trial}\n"));
@@ -135,10 +134,8 @@ fn add_provider(info: &ProviderInfo, page: &mut String) {
         Some(page) => format!("[Guide](../{page})"),
         None => format!("[Documentation]({})", info.docs),
     };
-    let credentials = info
-        .credential_page
-        .map(|page| format!("[Create credentials]({page}) · "))
-        .unwrap_or_default();
+    let credentials =
+        info.credential_page.map_or_default(|page| format!("[Create credentials]({page}) · "));
     write_to(page, format_args!("* {credentials}{docs}\n"));
 }
 

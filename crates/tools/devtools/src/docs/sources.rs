@@ -158,7 +158,7 @@ fn add_built_in(page: &mut String, condition: fn(&BuiltInSource) -> bool) {
             source.kind().to_owned(),
             families.join(", "),
             is_counted.to_owned(),
-            row.privacy.map(|url| format!("[privacy policy]({url})")).unwrap_or_default(),
+            row.privacy.map_or_default(|url| format!("[privacy policy]({url})")),
         ]
     });
     let headings = ["ID", "operator", "country", "protocol", "addresses", "counted", "privacy"];

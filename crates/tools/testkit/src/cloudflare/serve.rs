@@ -48,8 +48,7 @@ async fn converse(tcp: TcpStream, fake: FakeCloudflare) {
         let fake = fake.clone();
         async move {
             let (head, body) = request.into_parts();
-            let body =
-                body.collect().await.map(http_body_util::Collected::to_bytes).unwrap_or_default();
+            let body = body.collect().await.map_or_default(http_body_util::Collected::to_bytes);
             let response = match fake.reply(&Request::from_parts(head, body)) {
                 FakeResponse::Answer(response) => response.map(AnnouncedBody::whole),
                 FakeResponse::Cut(response) => response.map(|body| AnnouncedBody::cut(&body)),

@@ -47,7 +47,7 @@ impl LabLocaltunnelServer {
     #[track_caller]
     pub fn start(lab: &NetworkLab, listen: &str) -> Option<Self> {
         let programs = localtunnel::LocaltunnelPrograms::find()?;
-        let mut command = lab.command_in(LabHost::INTERNET, "node");
+        let mut command = lab.command_in(LabHost::INTERNET, &programs.node());
         programs.configure_server(&mut command, listen.parse().expect("a socket address"));
         let process = start_process(command);
         lab.wait_until_listening(LabHost::INTERNET, listen, &process);

@@ -50,8 +50,6 @@ pub const PROGRAMS: &[(&str, &str)] = &[
     ("/usr/bin/mount", "mount"),
     ("/usr/bin/mv", "coreutils"),
     ("/usr/bin/nix-instantiate", "nix-bin"),
-    ("/usr/bin/node", "nodejs"),
-    ("/usr/bin/npm", "npm"),
     ("/usr/bin/nsenter", "util-linux"),
     ("/usr/bin/nsupdate", "bind9-dnsutils"),
     ("/usr/bin/openssl", "openssl"),

@@ -4,7 +4,7 @@ use crate::command::command_output;
 use std::process::Command;
 
 /// The version of Rust that CI uses.
-pub(super) const CI_RUST: &str = "1.95";
+pub(super) const CI_RUST: &str = "1.100";
 
 /// The name of a step, and the arguments of cargo.
 type LintStep = (&'static str, &'static [&'static str]);
@@ -55,7 +55,7 @@ mod tests {
     #[test]
     fn only_the_rust_of_ci_enforces_the_lints_and_ci_always_does() {
         assert!(is_rust_of_ci(&format!("rustc {CI_RUST}.1 (59807616e 2026-04-14)")));
-        assert!(!is_rust_of_ci("rustc 1.89.0") && !is_rust_of_ci("rustc 1.100.0"));
+        assert!(!is_rust_of_ci("rustc 1.10.0") && !is_rust_of_ci("rustc 1.101.0"));
 
         let read = |path| std::fs::read_to_string(root().join(path)).expect(path);
         assert!(read(".github/in-container.sh").contains(&format!("/rust:{CI_RUST}-")));

@@ -144,7 +144,7 @@ impl StepReferee<'_> {
         let is_first = !others.any(|record| current.contains(&&*record.content));
 
         // The proxy would also affect the records that the wish leaves alone.
-        let types = self.wish_for(name).map(|wish| self.updated_types(wish)).unwrap_or_default();
+        let types = self.wish_for(name).map_or_default(|wish| self.updated_types(wish));
         let is_updated = |one: &&FakeRecord| types.contains(&&*one.rtype) && !has_other_owner(one);
         let is_whole = self.before.of(name).iter().all(is_updated);
 

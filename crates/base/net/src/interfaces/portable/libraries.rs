@@ -16,7 +16,7 @@ use tokio::sync::Notify;
 /// the system must first find a gateway on the link.
 pub fn network_snapshot() -> io::Result<NetworkSnapshot> {
     let interfaces: Vec<RawInterface> =
-        netdev::get_interfaces().iter().map(raw_interface).collect();
+        netdev::interfaces().map(|interface| raw_interface(&interface)).collect();
     if interfaces.is_empty() {
         // Every machine has a loopback interface, so an empty list is the only sign of an error.
         return Err(io::Error::other("the system reports no network interfaces"));

@@ -4,8 +4,7 @@
 use crate::values::diagnostic::{ColourMode, Diagnostic};
 
 pub(super) fn render(diagnostic: &Diagnostic, _: ColourMode) -> String {
-    let excerpt =
-        diagnostic.location.as_ref().map(crate::values::diagnostic::excerpt).unwrap_or_default();
+    let excerpt = diagnostic.location.as_ref().map_or_default(crate::values::diagnostic::excerpt);
 
     format!("{}: {}{excerpt}", diagnostic.problem.level, diagnostic.message())
 }

@@ -24,7 +24,7 @@ const UNSUBSCRIBE_TIMEOUT: Duration = Duration::from_millis(500);
 /// The wait before subscribing again for the first time, and the longest wait. It doubles each
 /// time.
 const FIRST_WAIT: Duration = Duration::from_secs(2);
-const LONGEST_WAIT: Duration = Duration::from_secs(1800);
+const LONGEST_WAIT: Duration = Duration::from_mins(30);
 
 /// The status if the subscription succeeded but no event arrives.
 const NO_EVENTS_WARNING: &str = "the router accepted the UPnP subscription but sends no events: a \

@@ -67,7 +67,7 @@ impl DetectionHistory {
 
     /// The published addresses of the records of a detection.
     pub(crate) fn addresses(&self, key: &DetectionKey) -> Vec<IpAddr> {
-        self.published.get(key).map(|records| records.concat()).unwrap_or_default()
+        self.published.get(key).map_or_default(|records| records.concat())
     }
 
     /// Whether this machine has two Internet connections, because services have recently seen two

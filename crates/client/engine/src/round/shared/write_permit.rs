@@ -59,7 +59,7 @@ mod tests {
 
         fn write_refusal(&self) -> Option<Fault> {
             let left =
-                self.0.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1));
+                self.0.try_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1));
             left.is_err().then(|| Fault::new(FaultClass::Unavailable, "it has ended"))
         }
     }

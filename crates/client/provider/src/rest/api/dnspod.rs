@@ -129,7 +129,7 @@ const TTL_BELOW_LIMIT: &str = "32";
 /// The code of the response to a blocked account.
 const TOO_MANY_FAILED_LOGINS: &str = "-8";
 /// How long an account is blocked after too many failed logins.
-const LOGIN_BLOCK: Duration = Duration::from_secs(60 * 60);
+const LOGIN_BLOCK: Duration = Duration::from_hours(1);
 
 fn code(response: &ApiResponse) -> Option<&str> {
     response.optional_text("/status/code")

@@ -50,7 +50,7 @@ pub(super) const ROW: RestProvider = RestProvider {
     base: "https://ccp.netcup.net/run/webservice/servers",
     api: RestApi {
         auth: ApiAuth::Custom(|account, request, signing| {
-            let session = signing.session.map(|session| session.token.expose()).unwrap_or_default();
+            let session = signing.session.map_or_default(|session| session.token.expose());
             sign(account, request, ("apisessionid", session));
         }),
         login: Some(ApiLogin {

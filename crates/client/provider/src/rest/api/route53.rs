@@ -182,7 +182,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         (error.text_at("Code").unwrap_or_default(), error.text_at("Message").unwrap_or_default())
     } else {
         let message = root.find("Messages/Message").or_else(|| root.find("Message"));
-        (root.name.as_str(), message.map(Element::own_text).unwrap_or_default())
+        (root.name.as_str(), message.map_or_default(Element::own_text))
     };
     let class = match code {
         "NoSuchHostedZone" => FaultClass::NoSuchZone,

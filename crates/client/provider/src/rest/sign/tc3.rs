@@ -16,7 +16,7 @@ pub(in crate::rest) fn sign(
 ) {
     let date = format_time(signing.now, "%Y-%m-%d");
     let action = request.headers.iter().find(|(name, _)| name == "x-tc-action");
-    let action = action.map(|(_, action)| action.to_ascii_lowercase()).unwrap_or_default();
+    let action = action.map_or_default(|(_, action)| action.to_ascii_lowercase());
 
     // The signature only includes these two headers and the host.
     let mut signed = ApiRequest { headers: Vec::new(), ..request.clone() };

@@ -224,9 +224,7 @@ fn one_preferred_autoconfigured_address_keeps_its_prefix() {
 /// What replaces the first of these addresses as the source address.
 fn replaced(addresses: &[Sample]) -> String {
     let snapshot = snapshot(addresses);
-    replacement(&snapshot, snapshot.addresses[0].address)
-        .map(|new| new.to_string())
-        .unwrap_or_default()
+    replacement(&snapshot, snapshot.addresses[0].address).map_or_default(|new| new.to_string())
 }
 
 #[test]

@@ -53,7 +53,7 @@ fn started_at(started: Timestamp) -> DaemonStatus {
 fn changes(times: impl IntoIterator<Item = Timestamp>) -> Vec<HistoryEvent> {
     let address = |number: usize| vec![format!("11.0.{}.{}", number / 256, number % 256)];
     let change = |(number, at): (usize, Timestamp)| {
-        let from = Some(number.checked_sub(1).map(address).unwrap_or_default());
+        let from = Some(number.checked_sub(1).map_or_default(address));
         event(at, HistoryEventDetails::Changed { from, to: address(number) })
     };
     times.into_iter().enumerate().map(change).collect()

@@ -31,7 +31,7 @@ impl DnsNotifyMessage {
         octets.extend_from_slice(&WireName::from_name(zone));
         octets.extend_from_slice(&code::SOA.to_be_bytes());
         octets.extend_from_slice(&IN.to_be_bytes());
-        let mac = key.map(|key| tsig::sign_request(key, &mut octets, now)).unwrap_or_default();
+        let mac = key.map_or_default(|key| tsig::sign_request(key, &mut octets, now));
         Self { octets, mac }
     }
 

@@ -29,7 +29,7 @@ impl LogicalLine {
     /// The place of an offset in the text.
     fn place(&self, offset: usize) -> ImportPlace {
         let after = self.lines.partition_point(|(start, _)| *start <= offset);
-        self.lines.get(after.saturating_sub(1)).map(|(_, place)| *place).unwrap_or_default()
+        self.lines.get(after.saturating_sub(1)).map_or_default(|(_, place)| *place)
     }
 }
 

@@ -20,7 +20,7 @@ use dynflare_report::words::capitalize;
 use dynflare_web_forms::layout::{self, FormField, FormPage, choice};
 use dynflare_web_forms::{notification_fields, review_fields, zone_fields};
 use dynflare_web_pages::page::PageRoute;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// The answers so far.
 pub(crate) struct LastPage<'t> {
@@ -160,7 +160,7 @@ fn render_result(
     result: &SetupResult,
     service: Option<ServiceInstallation>,
 ) -> ServerResponse {
-    let respond = |title: &str, problems: &[Problem], content: Markup| {
+    let respond = |title: &str, problems: &[Problem], content: Html| {
         let body = html! {
             (content)
             @for note in &result.notes { (layout::remark(note)) }

@@ -90,7 +90,7 @@ fn a_family_keeps_what_was_just_sent_or_else_its_saved_address() {
 fn a_replaced_address_is_in_no_request() {
     let values = ["2001:db8::1".to_owned()];
     let other = facts((MayBeDeleted, Replaced, Accepted, false), &values);
-    assert!(other.values_to_keep(None).is_empty());
+    assert_eq!(other.values_to_keep(None), [""; 0]);
 }
 
 #[test]

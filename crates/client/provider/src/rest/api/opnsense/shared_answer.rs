@@ -18,7 +18,7 @@ impl SharedAnswer {
     pub(super) fn find(new: &RrSetKey, overrides: &Overrides) -> Option<Self> {
         let name = &new.name;
         let twin = if name.is_wildcard() { name.parent() } else { wildcard_of(name) };
-        let of_twin = twin.map(|twin| overrides.entries(&twin)).unwrap_or_default();
+        let of_twin = twin.map_or_default(|twin| overrides.entries(&twin));
 
         let mut others = Vec::new();
         for entry in overrides.entries(name).iter().chain(of_twin) {
