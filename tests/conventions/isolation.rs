@@ -18,15 +18,13 @@ fn the_runner_has_recognized_this_program() {
 }
 
 #[test]
-fn the_runner_isolates_the_tests_of_both_layouts_and_no_other_program() {
+fn the_runner_isolates_a_test_program_and_no_other_program() {
     let folder = Folder::new();
     let isolated = format!("{0} {0}/test-home\n", folder.path().display());
 
-    for (place, expected) in [
-        ("deps/one-0123", isolated.as_str()),
-        ("build/one/0123/out/one-0123", isolated.as_str()),
-        ("dynflare", "/home/ada secret\n"),
-    ] {
+    for (place, expected) in
+        [("build/one/0123/out/one-0123", isolated.as_str()), ("dynflare", "/home/ada secret\n")]
+    {
         let program = folder.path().join(place);
         std::fs::create_dir_all(program.parent().expect("a folder")).expect("a new folder");
         write_program(&program, "#!/bin/sh\necho $TEST_RUN_FOLDER $HOME $CLOUDFLARE_API_TOKEN\n");
@@ -42,8 +40,8 @@ fn the_runner_isolates_the_tests_of_both_layouts_and_no_other_program() {
 #[test]
 fn the_runner_ends_a_test_program_that_hangs_and_names_what_it_waits_for() {
     let folder = Folder::new();
-    let program = folder.path().join("deps/one-0123");
-    std::fs::create_dir(folder.path().join("deps")).expect("a new folder");
+    let program = folder.path().join("build/one/0123/out/one-0123");
+    std::fs::create_dir_all(program.parent().expect("a folder")).expect("a new folder");
     write_program(&program, "#!/bin/sh\nsleep 1000\nexit\n");
 
     let mut runner = Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/.cargo/isolate.sh"));

@@ -70,7 +70,7 @@ pub fn chmod_command(_: &str, path: &Path) -> String {
 
     let path = quote_path(path);
     let groups = PUBLIC_GROUPS.join(" *");
-    let grant = current_account().map(|user| format!(" /grant *{user}:F")).unwrap_or_default();
+    let grant = current_account().map_or_default(|user| format!(" /grant *{user}:F"));
     format!("`icacls {path} /inheritance:d{grant}`, then `icacls {path} /remove:g *{groups}`")
 }
 

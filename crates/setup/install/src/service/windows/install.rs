@@ -139,7 +139,7 @@ impl<'d> InstallPlan<'d> {
     }
 
     fn config_files(&self) -> Vec<FileToWrite> {
-        let mut files = self.draft.map(ConfigDraft::files).unwrap_or_default();
+        let mut files = self.draft.map_or_default(ConfigDraft::files);
         files.retain(|file| !file.is_up_to_date());
         files
     }
