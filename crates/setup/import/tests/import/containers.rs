@@ -35,6 +35,16 @@ fn quotes_in_a_list_of_variables_are_not_part_of_a_hostname() {
     assert_eq!(records(&imported), ["cloudflare:example.com:A:home docker-compose.yml:7"]);
 }
 
+/// YAML 1.2 forbids this, but Compose accepts it.
+#[test]
+fn a_quoted_list_item_may_continue_below_its_dash() {
+    let compose = compose("      - \"NOTE=one\n      two\"\n      - SUBDOMAIN=home\n");
+    let env = "API_KEY=t\nZONE=example.com\n";
+
+    let imported = files(&[("docker-compose.yml", &compose), (".env", env)]);
+    assert_eq!(records(&imported), ["cloudflare:example.com:A:home docker-compose.yml:8"]);
+}
+
 #[test]
 fn takes_variables_in_values_from_env() {
     let compose = "services:\n  ddns:\n    image: oznu/cloudflare-ddns:${TAG:-latest}\n    \
