@@ -31,7 +31,7 @@ use itertools::Itertools as _;
 use network::{new_labs, run_at_home};
 use paths::SetupPath;
 use random_home::RandomHome;
-use referee::{Findings, Promise, StepReferee};
+use referee::{Findings, Promise, StepReferee, VERSION_NOTE};
 use std::collections::BTreeSet;
 
 /// How many failures are printed with all their commands.
@@ -99,10 +99,13 @@ async fn live_through(lab: &NetworkLab, home: &RandomHome, path: SetupPath) -> (
 
         let plan = installation.plan().await;
         let planned_from = installation.records();
-        let check = installation.check().await;
+        let mut check = installation.check().await;
         let after = installation.records();
 
         let referee = StepReferee::new(home, path, index, &before, &after);
+        if installation.has_daemon() && referee.expects_version_note() {
+            check.text = installation.wait_for_log(VERSION_NOTE).await;
+        }
         referee.judge_check(&check, &mut findings);
         if let Some(plan) = plan {
             referee.judge_plan(&plan, &planned_from, &mut findings);

@@ -288,6 +288,13 @@ impl<'l> Installation<'l> {
         checks(&wait_for(read_status, is_done).await)
     }
 
+    /// Returns the daemon's log once it contains a text. A thread of its own writes the log, so a
+    /// line can arrive after the end of its check.
+    pub(super) async fn wait_for_log(&self, text: &str) -> String {
+        let daemon = self.daemon.as_ref().expect("a daemon");
+        wait_for(async || daemon.log(), |log| log.contains(text)).await
+    }
+
     /// Lets a daemon send its last notifications. Returns its log.
     pub(super) async fn stop_daemon(&mut self) -> String {
         let Some(mut daemon) = self.daemon.take() else { return String::new() };

@@ -17,6 +17,9 @@ use dynflare_testkit::home_zones::describe;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
+/// What the note about an IP version that is left out must name.
+pub(super) const VERSION_NOTE: &str = "A+AAAA";
+
 /// The exit codes of success, and of a plan with pending changes.
 const WITHOUT_FAILURE: [i32; 2] = [0, 4];
 
@@ -112,6 +115,11 @@ impl<'s> StepReferee<'s> {
         }
     }
 
+    /// Whether the output of the check must contain [`VERSION_NOTE`].
+    pub(super) fn expects_version_note(&self) -> bool {
+        self.wishes.iter().any(|wish| self.must_note_missing_version(wish))
+    }
+
     pub(super) fn judge_check(&self, check: &CheckOutput, findings: &mut Findings) {
         self.judge_harm(findings);
 
@@ -123,7 +131,7 @@ impl<'s> StepReferee<'s> {
             }
 
             if self.must_note_missing_version(wish) {
-                let is_noted = check.text.contains("A+AAAA");
+                let is_noted = check.text.contains(VERSION_NOTE);
                 self.expect(findings, Promise::Refusal, is_noted, "no note names A+AAAA");
             }
 
