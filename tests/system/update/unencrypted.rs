@@ -7,7 +7,7 @@ use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use dynflare_testkit::lab::{LabHost, LabTopology, NetworkLab};
 
 const SERVER: &str = "198.51.100.20";
-const HOSTS: [&str; 4] = ["ddns.oray.com", "members.3322.org", "members.3322.net", "free.ddo.jp"];
+const HOSTS: [&str; 3] = ["ddns.oray.com", "members.3322.net", "free.ddo.jp"];
 
 /// Runs a command line with the configuration in this folder.
 fn run(lab: &NetworkLab, folder: &Folder, line: &str) -> TestOutput {

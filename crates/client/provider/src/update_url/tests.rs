@@ -144,7 +144,7 @@ fn a_new_server_does_not_change_the_saved_digests() {
     for (id, new, old) in [
         ("enom", "reseller.enom.com", "dynamic.name-services.com"),
         ("oray", "https://ddns.oray.com", "http://ddns.oray.com"),
-        ("pubyun", "https://members.3322.org", "http://members.3322.net"),
+        ("pubyun", "https://members.3322.net", "http://members.3322.net"),
     ] {
         let text = ROWS.iter().find(|row| row.0 == id).expect("a row").1;
         assert!(text.contains(new), "{id}");
@@ -499,7 +499,7 @@ fn the_services_get_the_documented_requests() {
     assert_eq!(set("twodns", Family::V4, V4), "", "the service was shut down");
     for (id, url) in [
         ("enom", "https://reseller.enom.com/interface.asp"),
-        ("pubyun", "https://members.3322.org/dyndns/update"),
+        ("pubyun", "https://members.3322.net/dyndns/update"),
         ("ovh-dynhost", "https://dns.eu.ovhapis.com/nic/update"),
     ] {
         let text = ROWS.iter().find(|row| row.0 == id).expect("a row").1;
