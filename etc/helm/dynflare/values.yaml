@@ -37,8 +37,8 @@ hostNetwork: false
 dnsConfig: {}
 
 # The volume claim for the state directory. If empty, the state file is lost with the pod.
-# A cron job needs one for providers that cannot list their records, such as No-IP and Duck DNS.
-# Otherwise each run sends an update, and the provider may block you. To use the claim `dynflare`,
+# A cron job needs one for notifications, and to avoid repeating a failed update at providers that
+# cannot list their records, such as No-IP and Duck DNS. To use the claim `dynflare`,
 # create it in the namespace of the release: kubectl apply -f etc/kubernetes/cronjob/claim.yaml
 existingClaim: ""
 

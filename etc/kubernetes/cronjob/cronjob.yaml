@@ -58,6 +58,7 @@ spec:
                   readOnly: true
                 - name: state
                   mountPath: /var/lib/dynflare
+                  readOnly: true
           volumes:
             - name: config
               configMap:
@@ -66,8 +67,8 @@ spec:
               secret:
                 secretName: dynflare
                 defaultMode: 0440
-            # The state file is lost with the pod, so each run repeats its notifications. It also
-            # repeats its update if the provider cannot list its records, which may get you blocked.
-            # To prevent this, add the volume claim in kustomization.yaml.
+            # A state file would be lost with the pod, so this volume is read-only. Dynflare then asks
+            # DNS before it sends an update to a provider that cannot list its records, but repeats
+            # its notifications in each run. To prevent that, add the claim in kustomization.yaml.
             - name: state
               emptyDir: {}

@@ -4,8 +4,8 @@ kind: Kustomization
 resources:
   - ../base
   - cronjob.yaml
-# You need a volume claim for the state directory if you use notifications, or a provider that cannot
-# list its records, such as No-IP or Duck DNS.
+# You need a volume claim for the state directory if you use notifications. It also keeps Dynflare from
+# repeating a failed update at a provider that cannot list its records, such as No-IP or Duck DNS.
 # To add one, remove the # before both lines with claim.yaml.
 #  - claim.yaml
 namespace: dynflare

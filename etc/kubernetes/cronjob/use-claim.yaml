@@ -8,6 +8,12 @@ spec:
     spec:
       template:
         spec:
+          containers:
+            - name: dynflare
+              volumeMounts:
+                - name: state
+                  mountPath: /var/lib/dynflare
+                  readOnly: false
           volumes:
             - name: state
               emptyDir: null

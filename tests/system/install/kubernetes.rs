@@ -25,6 +25,12 @@ fn is_restricted(manifests: &str) {
     assert!(drops.iter().any(|drop| manifests.contains(drop)), "{manifests}");
 }
 
+/// Whether the state directory is mounted read-only. Kustomize sorts the fields of a mount.
+fn has_read_only_state(manifests: &str) -> bool {
+    let (_, rest) = manifests.split_once("mountPath: /var/lib/dynflare").expect(manifests);
+    rest.lines().take(3).any(|line| line.trim() == "readOnly: true")
+}
+
 #[test]
 fn the_deployment_and_the_cron_job_are_valid_and_restricted() {
     let Some(tools) = KubernetesTools::find() else { return };
@@ -40,6 +46,7 @@ fn the_deployment_and_the_cron_job_are_valid_and_restricted() {
         assert!(report.contains(kind), "{path}: {report}");
         assert!(manifests.contains(words), "{path}: {manifests}");
         assert_eq!(manifests.contains("kind: Deployment"), path.ends_with("base"));
+        assert_eq!(has_read_only_state(&manifests), path.ends_with("cronjob"), "{manifests}");
         is_restricted(&manifests);
     }
 }
@@ -61,6 +68,7 @@ fn the_helm_chart_is_valid_with_every_option() {
     for (options, kind) in [
         (&[][..], "Deployment"),
         (&["--set", "kind=cronjob"], "CronJob"),
+        (&["--set", "kind=cronjob,existingClaim=state"], "CronJob"),
         (
             &["--set", "secrets.cloudflare-token=abc,hostNetwork=true,existingClaim=state"],
             "Deployment",
@@ -88,6 +96,8 @@ fn the_helm_chart_is_valid_with_every_option() {
         assert!(manifests.contains(&format!("kind: {kind}\n")), "{options:?}: {manifests}");
         assert_eq!(manifests.contains("imagePullSecrets"), has("imagePullSecrets"), "{manifests}");
         assert_eq!(manifests.contains("rollingUpdate:"), has("replicas=2"), "{manifests}");
+        let loses_state = has("kind=cronjob") && !has("existingClaim");
+        assert_eq!(has_read_only_state(&manifests), loses_state, "{manifests}");
         tools.validate(&manifests).unwrap_or_else(|why| panic!("{options:?}: {why}\n{manifests}"));
         is_restricted(&manifests);
     }

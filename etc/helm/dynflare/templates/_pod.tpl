@@ -111,6 +111,10 @@ spec:
         {{- end }}
         - name: state
           mountPath: /var/lib/dynflare
+          {{- if and (eq $.Values.kind "cronjob") (not $.Values.existingClaim) }}
+          # Without a state file, Dynflare asks DNS before it sends an update again.
+          readOnly: true
+          {{- end }}
   volumes:
     - name: config
       configMap:
