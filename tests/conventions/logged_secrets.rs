@@ -1,5 +1,6 @@
 //! Checks that no page, hint or help text suggests a line for sudo or cron that contains a secret.
-//! Both write their command line, with its variables, to the system log.
+//! Both write their command line, with its variables, to the system log. The manual says to put
+//! `sudo` in front of any command, so an argument of `dynflare` counts, too.
 
 use crate::examples::document;
 use crate::files;
@@ -8,10 +9,10 @@ use clap::Command;
 use regex_lite::Regex;
 use std::sync::LazyLock;
 
-/// The start of a command that is logged: `sudo`, or the times of a cron job.
+/// The start of what is logged: `sudo`, the times of a cron job, or the program's name.
 static LOGGED: LazyLock<Regex> = LazyLock::new(|| {
     let times = r"(^|\s)([\d*][\d*/,-]* +){4}[\d*][\d*/,-]* |@(reboot|hourly|daily) ";
-    Regex::new(&format!(r"\bsudo |{times}")).expect("a pattern")
+    Regex::new(&format!(r"\bsudo |\bdynflare |{times}")).expect("a pattern")
 });
 
 /// A variable or an option with a secret, or a notification URL.
@@ -66,6 +67,8 @@ fn a_logged_secret_is_found() {
         ("sudo --preserve-env=RECORDS,DUCKDNS_TOKEN dynflare service install", 1),
         ("sudo dynflare service install --cloudflare-api-token …", 1),
         ("sudo dynflare notify add ntfy://A-SECRET-TOPIC", 1),
+        ("dynflare notify add 'https://kuma.example.org/api/push/TOKEN'", 1),
+        ("CLOUDFLARE_API_TOKEN=… dynflare home.example.org", 0),
         ("write them after it: `sudo NAME=VALUE dynflare …`", 1),
         ("*/5 * * * * DUCKDNS_TOKEN=… dynflare a.duckdns.org", 1),
         ("sudo CLOUDFLARE_API_TOKEN_FILE=token.txt dynflare service install", 0),
