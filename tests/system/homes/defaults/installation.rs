@@ -19,6 +19,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
 use tokio::net::TcpStream;
 use tokio::sync::watch;
 
@@ -28,6 +29,9 @@ pub(super) const WEBHOOK: &str = "127.0.0.1:8002";
 pub(super) const LISTEN: &str = "127.0.0.1:8003";
 
 pub(super) const CONFIG: &str = "dynflare.toml";
+
+/// A server needs one turn to accept a connection, and further ones to read and to answer.
+const SERVER_TURNS: usize = 5;
 
 /// What the user passes to each update check, as in a crontab or a Compose file.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
@@ -288,6 +292,23 @@ impl<'l> Installation<'l> {
         checks(&wait_for(read_status, is_done).await)
     }
 
+    /// Waits until no request of the daemon is open, which a jump of its clock would time out. After
+    /// a check, it may still verify its token, or send a notification.
+    ///
+    /// The servers run on this thread and answer at once. So if the daemon keeps sleeping while they
+    /// get their turns, it waits for none of them.
+    pub(super) async fn wait_until_quiet(&self) {
+        let daemon = self.daemon.as_ref().expect("a daemon").id();
+        wait_until("the daemon is quiet", async || {
+            let before = sleeping_threads(daemon);
+            for _ in 0..SERVER_TURNS {
+                tokio::time::sleep(Duration::from_millis(1)).await;
+            }
+            before.is_some() && sleeping_threads(daemon) == before
+        })
+        .await;
+    }
+
     /// Returns the daemon's log once it contains a text. A thread of its own writes the log, so a
     /// line can arrive after the end of its check.
     pub(super) async fn wait_for_log(&self, text: &str) -> String {
@@ -311,6 +332,19 @@ impl<'l> Installation<'l> {
         self.stop_daemon().await;
         self.transcript.join("\n")
     }
+}
+
+/// How often each thread of a process has fallen asleep. `None` unless all of them sleep now.
+fn sleeping_threads(process: u32) -> Option<Vec<String>> {
+    let mut counts = Vec::new();
+    for thread in fs::read_dir(format!("/proc/{process}/task")).ok()? {
+        let status = fs::read_to_string(thread.ok()?.path().join("status")).ok()?;
+        if !status.contains("State:\tS") {
+            return None;
+        }
+        counts.extend(status.lines().find(|line| line.starts_with("voluntary")).map(str::to_owned));
+    }
+    Some(counts)
 }
 
 fn failing_once(api: Handler, countdown: Arc<AtomicUsize>) -> Handler {

@@ -5,9 +5,9 @@
 //! checks without a change, and with a new address. This version must cause no further error,
 //! warning, notification or write, and no further request in a check without a change.
 //!
-//! `saved/installations.jsonl` has such homes from version 0.13.0, with what that version did next.
-//! If `DYNFLARE_TEST_EARLIER_PROGRAM` is the path of an earlier build, the test runs that build
-//! instead. `DYNFLARE_WRITE_SAMPLES=1` then also replaces the file.
+//! `saved/installations.jsonl` has such homes from the versions 0.13.0 and 0.15.0, with what these
+//! did next. If `DYNFLARE_TEST_EARLIER_PROGRAM` is the path of an earlier build, the test runs that
+//! build instead. `DYNFLARE_WRITE_SAMPLES=1` then also adds its homes to the file.
 
 use super::installation::{Installation, Job};
 use super::network::{Connection, new_labs, run_at_home};
@@ -154,7 +154,9 @@ fn run_earlier_version(
         // Every third one still has each home and each path.
         let sample = installations.iter().step_by(3);
         let lines = sample.map(|one| serde_json::to_string(one).expect("JSON"));
-        fs::write(SAVED, lines.map(|line| line + "\n").join("")).expect("the file can be written");
+        let earlier = fs::read_to_string(SAVED).expect("the file exists");
+        let text = earlier + &lines.map(|line| line + "\n").join("");
+        fs::write(SAVED, text).expect("the file can be written");
     }
     installations
 }
@@ -269,6 +271,7 @@ impl SavedInstallation {
             } else {
                 // Unlike a regular check, `kick` would read all records.
                 let checks = installation.wait_for_checks(1).await;
+                installation.wait_until_quiet().await;
                 clock.advance(INTERVAL);
                 installation.wait_for_checks(checks + 1).await;
             }
