@@ -15,26 +15,29 @@ use dynflare_core::name::DomainName;
 use dynflare_provider::Adapter;
 use dynflare_provider::push::PushFamilyScope;
 use std::collections::BTreeMap;
+use std::iter::successors;
 use std::sync::Arc;
 use tokio::task::JoinSet;
 
 /// Records that are processed together: those of one zone, of an account whose zones must be looked
 /// up, or of a write-only account.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct RecordGroup {
     adapter_key: String,
     zone: Option<DomainName>,
-    zone_id: Option<String>,
 }
+
+type RecordGroups<'a> = BTreeMap<RecordGroup, Vec<RoundRecord<'a>>>;
 
 /// Starts a task for each group. It returns the events by the index of their record.
 pub(super) fn spawn_groups(context: &Arc<RoundContext>) -> JoinSet<BTreeMap<usize, RecordEvent>> {
     context.note(|state| state.prune_zones(context.round.now));
 
-    let mut groups: BTreeMap<RecordGroup, Vec<RoundRecord>> = BTreeMap::new();
+    let mut groups = RecordGroups::new();
     for record in RoundRecord::all(context) {
         groups.entry(RecordGroup::of(record)).or_default().push(record);
     }
+    let groups = join_zones_with_proxy(groups);
     announce_zone_lookups(context, &groups);
 
     let mut tasks = JoinSet::new();
@@ -46,11 +49,38 @@ pub(super) fn spawn_groups(context: &Arc<RoundContext>) -> JoinSet<BTreeMap<usiz
     tasks
 }
 
+/// Moves each record without a zone to the group of the zone that others name for its domain.
+///
+/// At a provider with a proxy, the verdict about a new site depends on what the round does with the
+/// rest of its zone. In two groups, that would be a race.
+fn join_zones_with_proxy(groups: RecordGroups) -> RecordGroups {
+    let (mut joined, without_zone): (RecordGroups, RecordGroups) =
+        groups.into_iter().partition(|(group, _)| group.zone.is_some());
+
+    for (group, records) in without_zone {
+        let adapter = ReadableAdapter::of(records[0].context, &group.adapter_key);
+        if !adapter.is_some_and(ReadableAdapter::has_proxy) {
+            joined.insert(group, records);
+            continue;
+        }
+
+        for record in records {
+            let domains = successors(Some(record.name().clone()), DomainName::parent);
+            let mut candidates =
+                domains.map(|domain| RecordGroup { zone: Some(domain), ..group.clone() });
+            let closest = candidates.find(|candidate| joined.contains_key(candidate));
+            joined.entry(closest.unwrap_or_else(|| group.clone())).or_default().push(record);
+        }
+    }
+    joined
+}
+
 /// Tells the adapters how many zones they must look up by name.
-fn announce_zone_lookups(context: &RoundContext, groups: &BTreeMap<RecordGroup, Vec<RoundRecord>>) {
+fn announce_zone_lookups(context: &RoundContext, groups: &RecordGroups) {
     let mut lookups: BTreeMap<&str, usize> = BTreeMap::new();
     for (group, records) in groups {
-        if group.zone.is_some() && group.zone_id.is_none() && saved_zone(records[0]).is_none() {
+        let by_name = records.iter().find(|one| one.zone.is_some() && one.zone_id.is_none());
+        if by_name.is_some_and(|record| saved_zone(*record).is_none()) {
             *lookups.entry(&group.adapter_key).or_default() += 1;
         }
     }
@@ -66,11 +96,7 @@ impl RecordGroup {
     fn of(record: RoundRecord) -> Self {
         let mut adapter_key = record.adapter_key();
         let Some(limits) = record.round().push_limits(&record) else {
-            return Self {
-                adapter_key,
-                zone: record.zone.clone(),
-                zone_id: record.zone_id.clone(),
-            };
+            return Self { adapter_key, zone: record.zone.clone() };
         };
 
         // Both address families of a name need the same adapter, even if they use different
@@ -81,7 +107,7 @@ impl RecordGroup {
             adapter_key = first.adapter_key();
         }
         // One call can contain names of several zones.
-        Self { adapter_key, zone: None, zone_id: None }
+        Self { adapter_key, zone: None }
     }
 
     async fn run(

@@ -38,7 +38,7 @@ use dynflare_core::desired::DesiredRrSetOutcome;
 use dynflare_provider::ProviderZone;
 use reconcile::ListedZone;
 use skipping::{event_without_request, is_waiting};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use zone::ReadableAdapter;
 use zone_lookup::{LocatedZone, ZoneOrigin, locate};
 
@@ -53,7 +53,7 @@ struct ZoneResults<'a> {
     outdated: Vec<RoundRecord<'a>>,
 }
 
-/// Updates a group. Its records have the same adapter, and the same zone or none in their settings.
+/// Updates a group. Its records have the same adapter.
 pub(super) async fn update<'a>(
     adapter: ReadableAdapter<'a>,
     records: &[RoundRecord<'a>],
@@ -114,11 +114,6 @@ async fn read_and_update<'a>(
         records[0].context.configured();
     }
 
-    if let (Some(name), Some(id)) = (&records[0].zone, &records[0].zone_id) {
-        let configured = ProviderZone { name: name.clone(), id: id.clone() };
-        return ListedZone::read(adapter, configured, records).await.update(records).await;
-    }
-
     let mut results = locate_and_update(adapter, records, ZoneOrigin::Earlier).await;
     if !results.outdated.is_empty() {
         let retried = locate_and_update(adapter, &results.outdated, ZoneOrigin::Current).await;
@@ -135,10 +130,16 @@ async fn locate_and_update<'a>(
     origin: ZoneOrigin,
 ) -> ZoneResults<'a> {
     let mut events = RecordEvents::new();
-    let mut zones: BTreeMap<LocatedZone, Vec<RoundRecord>> = BTreeMap::new();
+    let mut zones: BTreeMap<ProviderZone, Vec<RoundRecord>> = BTreeMap::new();
+    let mut saved_zones = BTreeSet::new();
     for (records, found) in locate(adapter, records, origin).await {
         match found {
-            Ok(zone) => zones.entry(zone).or_default().extend(records),
+            Ok((zone, origin)) => {
+                if origin == ZoneOrigin::Earlier {
+                    saved_zones.insert(zone.clone());
+                }
+                zones.entry(zone).or_default().extend(records);
+            }
             Err(fault) => {
                 vpn_evidence::note_failed(&fault, &records);
                 events.extend(events_of(&records, |record| record.failed_event(fault.clone())));
@@ -148,7 +149,9 @@ async fn locate_and_update<'a>(
 
     let mut updates = Vec::new();
     for (zone, records) in oldest_first(zones) {
-        updates.push((records.clone(), update_located_zone(adapter, zone, records)));
+        let is_saved = saved_zones.contains(&zone);
+        let origin = if is_saved { ZoneOrigin::Earlier } else { ZoneOrigin::Current };
+        updates.push((records.clone(), update_located_zone(adapter, (zone, origin), records)));
     }
 
     let mut outdated = Vec::new();

@@ -49,7 +49,7 @@ pub(super) struct RestrictionFacts {
 
 impl<'a> ReadableAdapter<'a> {
     /// The adapter with this key, if the round has it, and its provider can be read.
-    pub(super) fn of(context: &'a RoundContext, adapter_key: &str) -> Option<Self> {
+    pub(crate) fn of(context: &'a RoundContext, adapter_key: &str) -> Option<Self> {
         match context.round.accounts.get(adapter_key)? {
             Adapter::Records(adapter) => Some(Self::Records(&**adapter)),
             Adapter::RrSets(adapter) => Some(Self::RrSets(&**adapter)),
@@ -58,7 +58,7 @@ impl<'a> ReadableAdapter<'a> {
     }
 
     /// Whether the provider can hide addresses behind a proxy.
-    pub(super) fn has_proxy(self) -> bool {
+    pub(crate) fn has_proxy(self) -> bool {
         matches!(self, Self::Records(adapter) if adapter.info().supports(AttributeKind::Proxied))
     }
 }

@@ -19,7 +19,7 @@ use std::collections::BTreeMap;
 const MAX_FAILED_SEARCHES: usize = 3;
 
 /// Where the identifier of a zone comes from.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ZoneOrigin {
     /// From the configuration, or from the provider in this round.
     Current,
@@ -31,6 +31,7 @@ pub(super) enum ZoneOrigin {
 pub(super) type LocatedZone = (ProviderZone, ZoneOrigin);
 
 /// What is known about the zone that is looked for.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct ZoneFinder<'s> {
     pub(super) account: &'s str,
     pub(super) adapter_key: String,
@@ -74,13 +75,8 @@ impl<'a> ReadableZone<'a> {
         search: &ZoneFinder<'_>,
     ) -> Option<Result<Self, Fault>> {
         let adapter = ReadableAdapter::of(context, &search.adapter_key)?;
-        let open = |identity| Self::new(context, adapter, search.account, identity);
-        if let Some(id) = search.id.filter(|_| search.is_zone_name) {
-            return Some(Ok(open(ProviderZone { name: search.name.clone(), id: id.to_owned() })));
-        }
-
         let found = find_zone(context, adapter, search, search.name, ZoneOrigin::Earlier).await;
-        Some(found.map(|(identity, _)| open(identity)))
+        Some(found.map(|(identity, _)| Self::new(context, adapter, search.account, identity)))
     }
 }
 
@@ -90,24 +86,23 @@ pub(super) async fn locate<'a>(
     records: &[RoundRecord<'a>],
     origin: ZoneOrigin,
 ) -> Vec<(Vec<RoundRecord<'a>>, Result<LocatedZone, Fault>)> {
-    let mut by_name: BTreeMap<&DomainName, Vec<RoundRecord>> = BTreeMap::new();
+    let mut searches: BTreeMap<ZoneFinder, Vec<RoundRecord>> = BTreeMap::new();
     for record in records {
-        by_name.entry(ZoneFinder::of(record.settings()).name).or_default().push(*record);
+        searches.entry(ZoneFinder::of(record.settings())).or_default().push(*record);
     }
 
     let mut lookups = Vec::new();
-    for records in by_name.into_values() {
+    for (search, records) in searches {
         let first = records[0];
-        let lookup = async move {
-            let search = ZoneFinder::of(first.settings());
-            find_zone(first.context, adapter, &search, first.name(), origin).await
-        };
+        let lookup =
+            async move { find_zone(first.context, adapter, &search, first.name(), origin).await };
         lookups.push((records, lookup));
     }
     read_all(lookups).await
 }
 
-/// Looks up the zone of a hostname, and notes it for later runs. A saved zone needs no request.
+/// Looks up the zone of a hostname, and notes it for later runs. A saved zone needs no request, and
+/// neither does one whose identifier is configured.
 async fn find_zone(
     context: &RoundContext,
     adapter: ReadableAdapter<'_>,
@@ -115,6 +110,10 @@ async fn find_zone(
     hostname: &DomainName,
     origin: ZoneOrigin,
 ) -> Result<LocatedZone, Fault> {
+    if let Some(id) = search.id.filter(|_| search.is_zone_name) {
+        let zone = ProviderZone { name: search.name.clone(), id: id.to_owned() };
+        return Ok((zone, ZoneOrigin::Current));
+    }
     if origin == ZoneOrigin::Earlier
         && let Some(zone) = search.saved(context)
     {
@@ -148,6 +147,7 @@ pub(crate) async fn explain_wrong_zone(configured: &DomainName, events: &mut Rec
         if let RecordOutcome::Failed(fault, _) = &mut event.outcome
             && fault.class == FaultClass::NoSuchZone
             && !event.retry.was_held
+            && record.zone.is_some()
         {
             failed.push((record, fault));
         }
