@@ -43,3 +43,34 @@ async fn named_owners_and_unlisted_types_still_share_a_hostname() {
         assert_eq!(home.addresses("shop"), [ELSEWHERE, ours]);
     }
 }
+
+#[dynflare_testkit::test]
+async fn a_listed_site_that_moves_to_another_server_gets_no_second_record() {
+    let home = FileHome::with_zones("").await;
+    home.run(&[SHOP], &[]).await.exits(0);
+
+    home.replace_records("");
+    let moved = record("shop", ELSEWHERE).comment("dynflare:other");
+    home.lab.cloudflare.add_record("example.org", moved);
+
+    for command in ["plan", "update", "update"] {
+        let ran = home.run(&[SHOP], &[command]).await.exits(1);
+        assert!(ran.stderr.contains("is marked `dynflare:other`"), "{ran:?}");
+    }
+    assert_eq!(home.zones(), "shop=VPS");
+}
+
+#[dynflare_testkit::test]
+async fn a_published_record_is_still_updated_beside_a_marked_one() {
+    for (marked, expected) in [("2001:db8:5::4", "shop=44,VPS6"), (ELSEWHERE, "shop=44,VPS")] {
+        let home = FileHome::with_zones("").await;
+        home.connect("4");
+        home.run(&[SHOP], &[]).await.exits(0);
+
+        let neighbour = record("shop", marked).comment("dynflare:other");
+        home.lab.cloudflare.add_record("example.org", neighbour);
+        home.connect("44");
+        home.run(&[SHOP], &[]).await.exits(0);
+        assert_eq!(home.zones(), expected);
+    }
+}

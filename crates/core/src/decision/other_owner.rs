@@ -1,9 +1,9 @@
 //! Keeps Dynflare away from a hostname that the user has marked with `dynflare:other`.
 //!
 //! The user has written that mark into the record of a server elsewhere, and later lists the
-//! hostname by mistake, or starts an app with it. A second address would send half of the visitors
-//! to this machine. Instances with a named owner do share a hostname, so their marks are no
-//! obstacle.
+//! hostname by mistake, or starts an app with it. Or they move a listed site to that server. A
+//! second address would send half of the visitors to this machine. Instances with a named owner do
+//! share a hostname, so their marks are no obstacle.
 
 use crate::address::Family;
 use crate::decision::{ExistingAddress, RecordFacts, UpdateDecision};
@@ -15,7 +15,7 @@ use alloc::vec::Vec;
 pub(super) fn refuse(facts: &RecordFacts, update: &UpdateDecision) -> Option<PlanRefusal> {
     let desired = facts.input.desired;
     let family = desired.key.rtype.family()?;
-    if facts.is_requested || desired.values.is_empty() || was_published(facts, family) {
+    if facts.is_requested || desired.values.is_empty() {
         return None;
     }
 
@@ -26,11 +26,15 @@ pub(super) fn refuse(facts: &RecordFacts, update: &UpdateDecision) -> Option<Pla
     };
 
     let mut marked = marked_rrset(facts, family);
-    if facts.lists_both_families && !was_published(facts, family.other()) {
-        marked.extend(marked_rrset(facts, family.other()));
-    }
-    if marked.is_empty() {
-        marked.extend(changes.iter().filter_map(|change| replaced_marked_value(facts, change)));
+
+    // Our A record keeps working if another client takes over the hostname's AAAA record.
+    if !is_established(facts, family) {
+        if facts.lists_both_families {
+            marked.extend(marked_rrset(facts, family.other()));
+        }
+        if marked.is_empty() {
+            marked.extend(changes.iter().filter_map(|change| replaced_marked_value(facts, change)));
+        }
     }
 
     marked.sort();
@@ -63,6 +67,8 @@ fn has_mark(facts: &RecordFacts, comment: Option<&str>) -> bool {
     facts.input.desired.owner.is_marked_as_other(comment.unwrap_or_default())
 }
 
-fn was_published(facts: &RecordFacts, family: Family) -> bool {
-    facts.input.state.was_published(&facts.input.key.with_type(family.into()))
+/// Whether Dynflare has published this type, and the hostname still has a record of it.
+fn is_established(facts: &RecordFacts, family: Family) -> bool {
+    facts.input.state.was_published(facts.input.key)
+        && facts.addresses_of_name.iter().any(|address| address.key.rtype == family.into())
 }

@@ -87,8 +87,8 @@ pub enum RecordDecision {
 /// 4. [`decide`] plans the changes and checks them. Options that the user has changed are applied,
 ///    unless the values are requested. A value that was deleted at the provider is created again as
 ///    it was, and a new address record gets the proxy of its name.
-/// 5. A hostname that is marked `dynflare:other` is refused, unless Dynflare has published
-///    the record before.
+/// 5. A record whose values are all marked `dynflare:other` is refused, and so is a new record of
+///    such a hostname.
 /// 6. An app that is not known to run only replaces the values that the saved state knows, and so
 ///    does an unlisted record.
 /// 7. The new record of an app gets the proxy of its wildcard, if its treatment says so.
