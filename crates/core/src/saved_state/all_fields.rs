@@ -13,7 +13,7 @@ use crate::saved_state::groups::copy_entry;
 use crate::saved_state::{KEPT_FOR, PastChange, SavedState};
 use crate::serialization::map_changes::apply_changes;
 
-/// How long it is stored that a deleted record was proxied, in seconds.
+/// How long it is stored whether a deleted record was proxied, in seconds.
 const PROXY_KEPT_FOR: u64 = 90 * 24 * 60 * 60;
 
 impl SavedState {
@@ -170,26 +170,29 @@ impl SavedState {
 
     /// Removes the state of deleted records, unless `is_used` accepts their name. The names of
     /// apps may change often. A recent change is kept, because the safety checks limit their
-    /// number. A proxied record is kept for 90 days, so that an app that returns after a holiday
-    /// does not reveal the address.
+    /// number.
+    ///
+    /// If any record is proxied, all are kept for 90 days, so that an app that returns after a
+    /// holiday is proxied or direct as before. Otherwise, the user has not chosen a direct record,
+    /// and may turn on their first proxy before the app returns.
     pub fn forget_deleted_records(
         &mut self,
         now: Timestamp,
         is_used: impl Fn(&DomainName) -> bool,
     ) {
         let Self { rrsets, outcomes, shared, local, left_alone, .. } = self;
+        let uses_proxy = shared.details.values().any(|details| details.proxied);
 
         rrsets.retain(|key, entry| {
             let has_values =
                 !entry.published.is_empty() || !entry.intended.is_empty() || entry.sent.is_some();
             let is_recent = |change: &PastChange| change.at.distance(now) < KEPT_FOR;
-            let was_recently_proxied =
-                shared.details.get(key).is_some_and(|details| details.proxied)
-                    && entry.written.is_some_and(|at| at.distance(now) < PROXY_KEPT_FOR);
+            let has_recent_choice =
+                uses_proxy && entry.written.is_some_and(|at| at.distance(now) < PROXY_KEPT_FOR);
 
             has_values
                 || entry.changes.iter().any(is_recent)
-                || was_recently_proxied
+                || has_recent_choice
                 || is_used(&key.key.name)
         });
 
