@@ -175,3 +175,14 @@ async fn an_unclear_write_is_not_repeated_after_a_foreign_address_of_the_other_f
     assert!(ran.stdout.contains("the hostname has other records"), "{ran:?}");
     assert_eq!(lab.cloudflare.writes().len(), 1);
 }
+
+#[dynflare_testkit::test]
+async fn the_test_record_is_not_refused_below_a_proxied_wildcard() {
+    let lab = lab().await;
+    for name in ["*.example.org", "home.example.org"] {
+        lab.cloudflare.add_record(ZONE, FakeRecord::new("A", name, "203.0.113.7").proxied());
+    }
+
+    let ran = lab.run(RECORD, &WRITE).await;
+    assert_eq!(report(&ran), PASSED, "{ran:?}");
+}

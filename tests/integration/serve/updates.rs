@@ -58,7 +58,7 @@ async fn ends_its_session_at_the_provider_when_it_stops() {
 }
 
 #[dynflare_testkit::test(multi_thread)]
-async fn warns_if_a_new_record_reveals_an_address_that_the_proxy_has_hidden() {
+async fn refuses_to_reveal_a_hidden_address_until_the_record_is_created_by_hand() {
     let cloudflare = cloudflare_with_zone();
     let hidden = FakeRecord::new("A", "example.org", "203.0.113.7").proxied();
     cloudflare.add_record("example.org", hidden);
@@ -68,14 +68,24 @@ async fn warns_if_a_new_record_reveals_an_address_that_the_proxy_has_hidden() {
     let mut serving = Serving::start(&folder, &cloudflare_config(&api, &table), &["web"]);
 
     let web = serving.at("web");
-    for (name, address) in [("far.example.org", "203.0.113.9"), ("box.example.org", "203.0.113.7")]
-    {
-        assert_eq!(word(&get(&web, &update(name, address), &head)), format!("good {address}"));
+    let send = |name, address| word(&get(&web, &update(name, address), &head)).to_owned();
+    assert_eq!(send("far.example.org", "203.0.113.9"), "good 203.0.113.9");
+
+    for (name, is_proxied) in [("site.example.org", true), ("vpn.example.org", false)] {
+        assert_eq!(send(name, "203.0.113.7"), "!yours");
+        assert!(cloudflare.contents("example.org", name, "A").is_empty());
+
+        let record = FakeRecord { proxied: is_proxied, ..FakeRecord::new("A", name, "1.1.1.1") };
+        cloudflare.add_record("example.org", record);
+        assert_eq!(send(name, "203.0.113.7"), "good 203.0.113.7");
+
+        let records = cloudflare.records("example.org");
+        let record = records.iter().find(|record| record.name == name).expect("it exists");
+        assert_eq!((record.content.as_str(), record.proxied), ("203.0.113.7", is_proxied));
     }
 
-    let log = serving.says("turn on the proxy for this record");
-    assert!(log.contains("box.example.org: unlike example.org, this hostname"), "{log}");
-    assert!(!log.contains("far.example.org: unlike"), "{log}");
+    let log = serving.says("create the record at Cloudflare, with or without the proxy");
+    assert!(!log.contains("proxied="), "{log}");
 }
 
 #[dynflare_testkit::test(multi_thread)]

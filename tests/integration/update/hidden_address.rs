@@ -6,6 +6,7 @@ use dynflare_testkit::harness::wait_until;
 use dynflare_testkit::signal::Signal;
 
 const VPN: &str = "vpn.example.org";
+const NAS: &str = "nas.example.org";
 const WWW: &str = "www.example.org";
 const CAUSE: &str = "uses Cloudflare's proxy, and a record without the proxy would make your IP \
                      address public";
@@ -75,13 +76,51 @@ async fn a_new_hostname_needs_no_option_if_the_zone_does_not_hide_its_address() 
 }
 
 #[dynflare_testkit::test]
-async fn leaving_a_proxied_wildcard_only_causes_a_warning_if_the_address_is_public() {
-    let home = FileHome::new([record("*", IPV4).proxied(), record("ssh", IPV4)]).await;
-    let ran = home.run(&[VPN], &[]).await.exits(0);
+async fn a_site_stays_behind_its_proxied_wildcard_even_if_the_address_is_public() {
+    for zone in ["*=4+ vpn=4", "*=>@ @=4+ vpn=4"] {
+        let home = FileHome::with_zones(zone).await;
+        home.connect("4");
 
-    let warning = "unlike *.example.org, this hostname does not use Cloudflare's proxy";
-    assert_eq!(ran.text().matches(warning).count(), 1, "{ran:?}");
-    assert_eq!(home.addresses("vpn"), [IPV4]);
+        for command in ["plan", "update", "update"] {
+            let ran = home.run(&[NAS], &[command]).await.exits(1);
+            assert!(ran.stderr.contains("visitors reach this hostname through"), "{ran:?}");
+            assert!(ran.stderr.contains("`proxied=true`"), "{ran:?}");
+        }
+        home.run(&[], &["add", NAS, "--yes"]).await.exits(1);
+        assert_eq!(home.zones(), zone);
+
+        home.run(&["nas.example.org?proxied=false"], &[]).await.exits(0).warns("");
+        assert_eq!(home.addresses("nas"), [IPV4]);
+    }
+}
+
+#[dynflare_testkit::test]
+async fn the_hint_below_the_wildcard_of_a_tunnel_does_not_advise_the_proxy() {
+    for zone in ["*=TUNNEL+", "*=TUNNEL+ vpn=4"] {
+        let home = FileHome::with_zones(zone).await;
+
+        let added = home.run(&[], &["add", NAS, "--yes"]).await.exits(1);
+        let listed = home.run(&[NAS], &[]).await.exits(1);
+        for ran in [&added, &listed] {
+            assert!(ran.stderr.contains("uses Cloudflare Tunnel"), "{ran:?}");
+            assert!(ran.stderr.contains("`proxied=false`"), "{ran:?}");
+            assert!(!ran.stderr.contains("proxied=true"), "{ran:?}");
+        }
+        assert!(listed.stderr.contains("remove nas.example.org --keep-records"), "{listed:?}");
+        assert!(!added.stderr.contains("remove"), "{added:?}");
+        assert_eq!(home.zones(), zone);
+    }
+}
+
+#[dynflare_testkit::test]
+async fn a_direct_hostname_below_a_proxied_wildcard_is_updated_and_restored() {
+    let home = FileHome::with_zones("*=4+ ssh=4 vpn=OLD4").await;
+    home.connect("4");
+    home.run(&[VPN], &[]).await.exits(0).warns("");
+
+    home.replace_records("*=4+ ssh=4");
+    home.run(&[VPN], &[]).await.exits(0);
+    assert_eq!(home.zones(), "*=4+ ssh=4 vpn=4");
 }
 
 #[dynflare_testkit::test]

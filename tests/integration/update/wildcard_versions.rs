@@ -5,6 +5,7 @@ use super::home::{FileHome, set_votes};
 use dynflare_testkit::home_zones::value;
 
 const PHOTOS: &str = "photos.example.org";
+const DOMAIN: &str = "example.org";
 const WILDCARD: &str = "*.example.org";
 
 #[dynflare_testkit::test]
@@ -14,10 +15,16 @@ async fn a_listed_site_gets_the_versions_of_its_wildcard() {
         ("*=6+", &["photos.example.org?proxied=true"], "*=6+ photos=6+"),
         ("*=OLD4", &[WILDCARD, PHOTOS], "*=4 photos=4"),
         ("", &["cloudflare:example.org:A:*", PHOTOS], "*=4 photos=4"),
+        ("*=>@ @=4", &[DOMAIN, PHOTOS], "*=>@ @=4 photos=4"),
+        ("*=>@ @=OLD4", &[DOMAIN, PHOTOS], "*=>@ @=4 photos=4"),
+        ("*=>@", &["cloudflare:example.org:A:@", PHOTOS], "*=>@ @=4 photos=4"),
         // These wildcards have both versions, get them, or lead to another server.
         ("*=4,6", &[PHOTOS], "*=4,6 photos=4,6"),
         ("", &[WILDCARD, PHOTOS], "*=4,6 photos=4,6"),
         ("*=4", &["cloudflare:example.org:A+AAAA:*", PHOTOS], "*=4,6 photos=4,6"),
+        ("*=>@ @=4,6", &[DOMAIN, PHOTOS], "*=>@ @=4,6 photos=4,6"),
+        ("*=>@ @=4", &["cloudflare:example.org:A+AAAA:@", PHOTOS], "*=>@ @=4,6 photos=4,6"),
+        ("*=>@ @=VPS", &[PHOTOS], "*=>@ @=VPS photos=4,6"),
         ("*=VPS", &[PHOTOS], "*=VPS photos=4,6"),
         ("*=4", &["cloudflare:example.org:A+AAAA:photos"], "*=4 photos=4,6"),
     ] {
@@ -36,7 +43,7 @@ async fn the_omission_has_one_note_and_outlasts_the_address_of_an_unlisted_wildc
     let home = FileHome::with_zones("*=4").await;
     for command in ["plan", "update"] {
         let ran = home.run(&[PHOTOS], &[command]).await;
-        assert!(ran.stdout.contains("because *.example.org only has an A record"), "{ran:?}");
+        assert!(ran.stdout.contains("because *.example.org only leads to an A record"), "{ran:?}");
         assert!(ran.stdout.contains("A+AAAA"), "{ran:?}");
     }
 

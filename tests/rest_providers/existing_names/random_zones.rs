@@ -10,7 +10,7 @@ const APPS_PER_ZONE: usize = 40;
 struct App {
     host: String,
     is_label: bool,
-    /// Whether a label asks for it below a wildcard that Dynflare updates.
+    /// Whether a label asks for it below a wildcard to which Dynflare gives a LAN address.
     is_exception: bool,
     before: String,
 }
@@ -70,8 +70,9 @@ fn add_apps(lab: &mut Homelab, random: &mut Random) -> Vec<App> {
         }
 
         let is_label = random.chance(1, 2);
-        let is_exception = is_label && is_updated && !has_records;
-        apps.push(App { before: zone.visit(&host), host, is_label, is_exception });
+        let before = zone.visit(&host);
+        let is_exception = is_label && is_updated && !has_records && before == "192.168.1.2";
+        apps.push(App { before, host, is_label, is_exception });
     }
 
     lab.settings = format!("records = {configured:?}");

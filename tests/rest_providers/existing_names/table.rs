@@ -35,12 +35,12 @@ site  | *.~ A OTHER                       | fail   | OTHER   1       2       2  
 site  | *.~ A OTHER+                      | fail   | OTHER+  1+      2+      2+      3+
 site  | !*.~ A 1                          | create | 1       1       2       2       3
 site  | !*.~ A 1+                         | create | 1+      1+      2+      2+      3+
-label | !*.~ A 1+                         | reveal | 1+      1       2       2+      3
+label | !*.~ A 1+                         | create | 1+      1+      2+      2+      3+
 site  | !*.~ A LAN                        | leave  | LAN     LAN     LAN     LAN     LAN
 label | !*.~ A LAN                        | create | LAN     1       2       LAN     3
 site  | *.~ CNAME HOME, !home.~ A 1       | create | 1       1       2       2       3
 site  | *.~ CNAME HOME, !home.~ A 1+      | create | 1+      1+      2+      2+      3+
-label | *.~ CNAME HOME, !home.~ A 1+      | reveal | 1+      1       2       2+      3
+label | *.~ CNAME HOME, !home.~ A 1+      | create | 1+      1+      2+      2+      3+
 label | *.~ CNAME HOME+, !home.~ A 1      | create | 1+      1+      2+      2+      3+
 site  | *.~ CNAME HOME, !home.~ A LAN     | leave  | LAN     LAN     LAN     LAN     LAN
 site  | *.~ CNAME HOME, home.~ A 1        | leave  | 1       1       1       1       1
@@ -53,7 +53,7 @@ site  | app.~ CNAME TUNNEL                | leave  | TUNNEL  TUNNEL  TUNNEL  TUN
 site  | *.~ CNAME TUNNEL                  | create | TUNNEL  1       2       TUNNEL  3
 site  | *.~ A OTHER+                      | create | OTHER+  1+      2+      OTHER+  3+
 site  | *.~ CNAME HOME, home.~ A 1+       | create | 1+      1+      2+      1+      3+
-label | *.~ A 1+                          | reveal | 1+      1       2       1+      3
+label | *.~ A 1+                          | create | 1+      1+      2+      1+      3+
 ";
 
 /// The first advice for the first row is to exclude the hostname.

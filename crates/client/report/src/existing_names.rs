@@ -87,10 +87,10 @@ fn single_family_text(event: &RecordEvent, left: &LeftName) -> Option<String> {
         Some(_) => format!("add {entry} to `records`"),
         None => format!("write the hostname as {entry}"),
     };
-    let only = left
-        .wildcard
-        .as_ref()
-        .map_or_else(|| "there was only".to_owned(), |wildcard| format!("{wildcard} only has"));
+    let only = left.wildcard.as_ref().map_or_else(
+        || "there was only".to_owned(),
+        |wildcard| format!("{wildcard} only leads to"),
+    );
     Some(match event.key.rtype.family()? {
         Family::V6 => format!(
             "no AAAA record is added, because {only} an A record; to publish IPv6 too, for example \
@@ -108,7 +108,10 @@ fn single_family_text(event: &RecordEvent, left: &LeftName) -> Option<String> {
 pub fn new_hostname_text(event: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
     match event.provider.app_finding()? {
         AppFinding::NewlyAdopted | AppFinding::NewlyLeft => hostname_text(event, cleaner),
-        AppFinding::Adoptable | AppFinding::Adopted | AppFinding::InheritedProxy(_) => None,
+        AppFinding::Adoptable
+        | AppFinding::Adopted
+        | AppFinding::InheritedProxy(_)
+        | AppFinding::LostProxy(_) => None,
     }
 }
 

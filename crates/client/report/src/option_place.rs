@@ -14,9 +14,13 @@ pub enum OptionPlace {
 }
 
 impl OptionPlace {
-    /// The place for a record of the client.
+    /// The place for a record. Those of `dynflare serve` have no entry.
     pub(crate) fn of(event: &RecordEvent) -> Self {
-        if event.entry.app.is_some() { Self::App } else { Self::Entry }
+        match (&event.entry.app, &event.entry.text) {
+            (Some(_), _) => Self::App,
+            (None, Some(_)) => Self::Entry,
+            (None, None) => Self::Dashboard,
+        }
     }
 }
 

@@ -5,7 +5,7 @@ use crate::cause::{absence_reason, address_warning, outdated_hint};
 use crate::dns_text::{DifferingRecord, explain_difference};
 use crate::event::{RecordEvent, RecordOutcome};
 use crate::option_place::option_step_for_app;
-use crate::revealed_address::{OptionPlace, explain_revealed};
+use crate::revealed_address::explain_lost_proxy;
 use crate::words::{join_and, options_cause};
 use dynflare_core::Timestamp;
 use dynflare_core::address::Family;
@@ -75,9 +75,7 @@ fn address_warnings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Explanation> 
     }
 
     let warnings = event.detections.iter().filter_map(|detection| address_warning(detection));
-    let place = OptionPlace::of(event);
-    let revealed = event.provider.revealed_address().map(|one| explain_revealed(one, place));
-    warnings.chain(revealed).map(|warning| warning.cleaned(cleaner)).collect()
+    warnings.chain(explain_lost_proxy(event)).map(|warning| warning.cleaned(cleaner)).collect()
 }
 
 /// The notification about a record that keeps an address of a family that is gone. Its cause does

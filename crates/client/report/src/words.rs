@@ -1,10 +1,11 @@
 //! Formats lists, counts and durations, and the values from `dynflare_core` as sentences.
 
-use crate::revealed_address::{self, OptionPlace};
+use crate::revealed_address::{self, DIRECT_ON_PURPOSE, OptionPlace};
 use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::{ObservedValue, PlanNote, PlanRefusal, RecordChange, UnmanagedReason};
 use dynflare_core::record::RecordAttributes;
+use dynflare_core::record::zone::{ProxyProtection, is_tunnel};
 use dynflare_engine::event::RecordEvent;
 use dynflare_messages::clean::Cleaner;
 pub use dynflare_messages::duration::{format_rounded_duration, format_wait};
@@ -269,16 +270,20 @@ pub fn refusal_cause(refusal: &PlanRefusal, cleaner: &Cleaner) -> String {
     }
 }
 
+/// Why a hostname that has moved to Cloudflare Tunnel needs no update.
+pub(crate) const TUNNEL_NEEDS_NO_ADDRESS: &str =
+    "the hostname uses Cloudflare Tunnel, which needs no IP address";
+
 /// The hint for a listed hostname with this alias, if it has moved to Cloudflare Tunnel.
 pub fn tunnel_hint(name: &DomainName, alias_target: &str) -> Option<String> {
-    let is_tunnel = alias_target.trim_end_matches('.').ends_with(".cfargotunnel.com");
-    is_tunnel.then(|| {
-        format!(
-            "the hostname uses Cloudflare Tunnel, which needs no IP address; to stop updating it, \
-             run `dynflare remove {} --keep-records`",
-            quote(name.as_str())
-        )
-    })
+    is_tunnel(alias_target).then(|| stop_updating_tunnel(name))
+}
+
+fn stop_updating_tunnel(name: &DomainName) -> String {
+    format!(
+        "{TUNNEL_NEEDS_NO_ADDRESS}; to stop updating it, run `dynflare remove {} --keep-records`",
+        quote(name.as_str())
+    )
 }
 
 /// A suggestion for solving this.
@@ -311,6 +316,12 @@ pub fn refusal_hint(refusal: &PlanRefusal, event: &RecordEvent) -> String {
             "if the hostname belongs to another server, remove it from Dynflare; otherwise, delete \
              the mark from the record's comment"
                 .to_owned()
+        }
+        PlanRefusal::RevealsAddress(revealed)
+            if revealed.protection == ProxyProtection::Tunnel
+                && matches!(OptionPlace::of(event), OptionPlace::Entry) =>
+        {
+            format!("{}; {DIRECT_ON_PURPOSE}", stop_updating_tunnel(&event.key.name))
         }
         PlanRefusal::RevealsAddress(revealed) => {
             revealed_address::choices(revealed, OptionPlace::of(event))

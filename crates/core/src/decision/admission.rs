@@ -19,15 +19,18 @@ use crate::address::Family;
 use crate::decision::app_names::{AppDecision, AppTreatment, NameConflict};
 use crate::record::zone::RevealedAddress;
 use crate::saved_state::left_name::LeftName;
-pub use facts::{HostAddress, HostnameFacts, HostnameRole, RecordHistory, WildcardFact};
+pub use facts::{
+    HostAddress, HostnameFacts, HostnameRole, OriginAddress, RecordHistory, WildcardFact,
+};
 pub use hidden_address::{ProxyFacts, ZoneEvidence};
 pub use visibility::{ListedRecordFacts, ListedVisibility};
 
 /// The verdict about one record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Admission {
-    /// It may be created or updated.
-    Write(AdmissionTerms),
+    /// It may be created or updated. For an app, this contains what the
+    /// [table for apps](crate::decision::app_names) has decided.
+    Write(Option<AppDecision>),
     /// It is not written, and that is no failure.
     Leave(LeftName),
     /// It is not written until the user has decided.
@@ -36,21 +39,12 @@ pub enum Admission {
     Needs(MissingFact),
 }
 
-/// How an admitted record is written.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct AdmissionTerms {
-    /// What the [table for apps](crate::decision::app_names) has decided.
-    pub app: Option<AppDecision>,
-    /// Set if the user must be warned, because the record leaves the proxy.
-    pub revealed: Option<RevealedAddress>,
-}
-
 /// Why a record is refused.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AdmissionRefusal {
     /// The hostname of an app already leads elsewhere.
     Conflict(NameConflict),
-    /// It would make an address public that the proxy hides.
+    /// It would make an address public that the proxy hides, or leave a proxied wildcard.
     RevealsAddress(RevealedAddress),
 }
 
@@ -82,21 +76,24 @@ pub enum MissingFact {
 /// 1. The hostname of an app is left alone or refused if it
 ///    [already leads elsewhere](crate::decision::app_names).
 /// 2. A hand-made hostname, or a site below a wildcard, [keeps its IP version](ip_versions).
-/// 3. A record that would [reveal a hidden address](hidden_address) is refused. If that is the AAAA
-///    record of a LAN hostname, it is left out instead.
+/// 3. A record that would [reveal a hidden address](hidden_address) or leave a proxied wildcard is
+///    refused. If that is the AAAA record of a LAN hostname, it is left out instead.
 ///
 /// Only the configuration can override a rule: with a written type, or with `proxied`. The address
 /// of a VPN does not get this far, because [one verdict](crate::quorum::uplink::new_vpn) holds it
 /// back for the whole round.
 pub fn admit(facts: &HostnameFacts, proxy: &ProxyFacts) -> Admission {
     match apply_rules(facts, proxy) {
-        Ok(terms) => Admission::Write(terms),
+        Ok(app) => Admission::Write(app),
         Err(objection) => objection,
     }
 }
 
 /// The error of each rule is the verdict with which it objects.
-fn apply_rules(facts: &HostnameFacts, proxy: &ProxyFacts) -> Result<AdmissionTerms, Admission> {
+fn apply_rules(
+    facts: &HostnameFacts,
+    proxy: &ProxyFacts,
+) -> Result<Option<AppDecision>, Admission> {
     let app = apps::check(facts)?;
     ip_versions::check(facts)?;
 
@@ -105,6 +102,6 @@ fn apply_rules(facts: &HostnameFacts, proxy: &ProxyFacts) -> Result<AdmissionTer
     }
 
     let treatment = app.as_ref().and_then(AppDecision::treatment);
-    let revealed = hidden_address::check(facts, treatment, proxy)?;
-    Ok(AdmissionTerms { app, revealed })
+    hidden_address::check(facts, treatment, proxy)?;
+    Ok(app)
 }

@@ -29,13 +29,12 @@
 //! | `take_over = true`, and the hostname has addresses | 3, 4, 6 | update |
 //! | `take_over = true`, and only a wildcard answers | 2, 3, 6 | create, with its proxy |
 //! | `take_over = false` | 4 | fail |
-//! | a label asks for a hostname below a wildcard that is left to Dynflare | 2, 3, 5, 6 | create, without its proxy |
-//! | an app returns whose deleted record had a public address and no proxy | 5 | create, without the proxy |
+//! | a label asks for a hostname below a wildcard that is left to Dynflare | 2, 3, 6 | create, with its proxy |
+//! | an app returns whose deleted record had a public address and no proxy | 5, and the exceptions that create | create, without the proxy |
 //! | OPNsense cannot have a record below the wildcard | 2, 3, 5, 6 | leave, even with a label or `take_over` |
 //! | the alias leads to Porkbun's parking page | 2 | fail |
 //!
-//! A wildcard is left to Dynflare with `take_over = true`, or if Dynflare updates it and it is not
-//! a proxied alias.
+//! A wildcard is left to Dynflare if Dynflare updates it, and it is not a proxied alias.
 
 mod facts;
 mod outcome;
@@ -165,23 +164,19 @@ fn decide_below_wildcard(facts: &AppNameFacts, wildcard: &CoveringWildcard) -> A
         return leave(facts, LeftReason::ExclusiveWildcard, &wildcard.records[0]);
     }
 
-    // A label asks for one hostname on purpose, such as that of a game server below a proxied
-    // wildcard. That only counts if the user has left the wildcard to Dynflare.
-    let alias = find_alias(&wildcard.records);
-    let has_handmade_proxy = alias.is_some() && has_proxy(&wildcard.records);
-    let is_left_to_dynflare = facts.takes_over() || (wildcard.is_updated && !has_handmade_proxy);
-    if is_left_to_dynflare && facts.state.apps.is_labelled(facts.name) {
-        return create(facts, wildcard, WildcardProxy::Lost);
-    }
-    if facts.takes_over() {
+    // A label asks for one hostname on purpose, such as that of a public app below a wildcard for
+    // the LAN. That only counts if the user has left the wildcard to Dynflare.
+    let has_handmade_proxy =
+        find_alias(&wildcard.records).is_some() && has_proxy(&wildcard.records);
+    let is_left_to_dynflare = wildcard.is_updated && !has_handmade_proxy;
+    if facts.takes_over() || (is_left_to_dynflare && facts.state.apps.is_labelled(facts.name)) {
         return create_like_wildcard(facts, wildcard);
     }
 
-    let addresses = match alias {
-        Some(_) if wildcard.is_updated && !wildcard.target.is_empty() => &wildcard.target,
-        Some(alias) => return decide_alias(facts, alias),
-        None => &wildcard.records,
-    };
+    let addresses = wildcard.addresses();
+    if let Some(alias) = find_alias(addresses) {
+        return decide_alias(facts, alias);
+    }
     if let Some(decision) = leave_local_name(facts, addresses) {
         return decision;
     }
@@ -199,23 +194,15 @@ fn decide_below_wildcard(facts: &AppNameFacts, wildcard: &CoveringWildcard) -> A
 /// Row 5. If the user has turned off the proxy of `git` for SSH, a restart of that app must not
 /// turn it on again. The user gets a warning, because the wildcard's proxy may be newer.
 fn create_like_wildcard(facts: &AppNameFacts, wildcard: &CoveringWildcard) -> AppDecision {
-    if facts.was_direct_before_deletion() {
-        return create(facts, wildcard, WildcardProxy::Lost);
+    if !wildcard.is_proxied || facts.has_proxy_option || facts.is_public() != Some(true) {
+        return AppDecision::Create(WildcardProxy::None);
     }
-    create(facts, wildcard, WildcardProxy::Inherited)
-}
 
-/// Creates a hostname below a wildcard. `effect` is what happens if that has the proxy.
-fn create(
-    facts: &AppNameFacts,
-    wildcard: &CoveringWildcard,
-    effect: fn(DomainName) -> WildcardProxy,
-) -> AppDecision {
-    if wildcard.is_proxied && !facts.has_proxy_option && facts.is_public() == Some(true) {
-        AppDecision::Create(effect(wildcard.name().clone()))
-    } else {
-        AppDecision::Create(WildcardProxy::None)
+    let name = wildcard.name().clone();
+    if facts.was_direct_before_deletion() {
+        return AppDecision::Create(WildcardProxy::Lost(name));
     }
+    AppDecision::Create(WildcardProxy::Inherited(name))
 }
 
 fn leave(facts: &AppNameFacts, reason: LeftReason, record: &Record) -> AppDecision {

@@ -29,8 +29,8 @@ mod query;
 #[cfg(test)]
 mod tests;
 
-pub use aliases::{AliasChain, AliasEnd, MAX_ALIASES, alias_target, find_alias};
-pub use exposure::{Exposure, PlannedAddresses, RevealedAddress, reveals_address};
+pub use aliases::{AliasChain, AliasEnd, MAX_ALIASES, alias_target, find_alias, is_tunnel};
+pub use exposure::{Exposure, PlannedAddresses, ProxyProtection, RevealedAddress, reveals_address};
 pub use query::ZoneQuery;
 
 /// The types that lead visitors to a machine. An alias excludes the others, so it comes first.

@@ -4,7 +4,6 @@
 //! write-only provider shows nothing, but its requests have side effects and strict limits.
 
 use dynflare_core::name::DomainName;
-use dynflare_core::record::zone::RevealedAddress;
 
 /// What the kind of provider adds to an event.
 #[derive(Clone, Debug, strum::EnumIs)]
@@ -26,9 +25,6 @@ pub struct ReadableFacts {
     /// Whether the name servers return the addresses of the provider's CDN instead of the record's.
     /// Cloudflare's proxy does not count.
     pub is_behind_cdn: bool,
-    /// Set if this new record is written without the proxy that has answered for its hostname or
-    /// its address so far.
-    pub revealed_address: Option<RevealedAddress>,
     /// What has happened to an app because its hostname existed before.
     pub app_finding: Option<AppFinding>,
 }
@@ -46,6 +42,8 @@ pub enum AppFinding {
     NewlyLeft,
     /// The new record gets the proxy of this wildcard.
     InheritedProxy(DomainName),
+    /// The app returns without the proxy, as it was, although this wildcard is proxied.
+    LostProxy(DomainName),
 }
 
 /// What has happened at a write-only provider.
@@ -95,11 +93,6 @@ impl ProviderFacts {
     /// See [`ReadableFacts::is_behind_cdn`].
     pub fn is_behind_cdn(&self) -> bool {
         self.readable().is_some_and(|facts| facts.is_behind_cdn)
-    }
-
-    /// See [`ReadableFacts::revealed_address`].
-    pub fn revealed_address(&self) -> Option<&RevealedAddress> {
-        self.readable()?.revealed_address.as_ref()
     }
 
     /// See [`ReadableFacts::app_finding`].

@@ -10,6 +10,7 @@ use crate::saved_state::SavedState;
 use crate::saved_state::left_name::LeftName;
 use alloc::string::String;
 use alloc::vec::Vec;
+use core::net::IpAddr;
 
 /// The facts about the A or the AAAA record of a hostname.
 #[derive(Clone, Copy, Debug)]
@@ -46,18 +47,27 @@ pub struct HostnameFacts<'a> {
     pub wildcard: WildcardFact<'a>,
     /// What the update would do if the record were admitted. `None` until it has been planned.
     pub update: Option<&'a PlannedAddresses>,
+    /// The addresses of the round's other zones. Two sources can give the same one.
+    pub detected: &'a [OriginAddress],
+}
+
+/// An address that a round has detected.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct OriginAddress {
+    /// See [`HostnameFacts::origin`].
+    pub origin: String,
+    /// The address.
+    pub address: IpAddr,
 }
 
 /// Who asks for a hostname.
 #[derive(Clone, Copy, Debug)]
 pub enum HostnameRole<'a> {
-    /// The user has listed it.
+    /// The user has listed it, or a client of `dynflare serve` requests it.
     Listed,
     /// An app. Contains the saved state from the time of the listing: once the A record is written,
     /// a later state no longer knows its listed value, and the hostname would look foreign.
     App(&'a SavedState),
-    /// A client of `dynflare serve`, such as a router. It cannot ask for the proxy.
-    Requested,
 }
 
 /// What is known about a hostname's address of one family.

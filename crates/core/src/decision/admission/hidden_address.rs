@@ -1,7 +1,8 @@
-//! Refuses a new direct record that would reveal an address.
+//! Refuses a new direct record that would reveal an address, or take a site out of the proxy.
 //!
-//! All sites of a zone are proxied, and a cron line or a container's label adds a hostname. A leak
-//! cannot be undone, and guessing the proxy would break a new VPN, so the user must decide.
+//! All sites of a zone are proxied, and a cron line, a container's label or a router adds a
+//! hostname. A leak cannot be undone, and guessing the proxy would break a new VPN, so the user must
+//! decide. The same goes for a hostname below a proxied wildcard, even if its address is public.
 //!
 //! The rule applies to a record that would be direct and public for the first time, and has no
 //! option `proxied`. An existing direct record with a public address is never refused, even a
@@ -15,17 +16,20 @@
 //!    is refused if one of them hides the address, and none shows it.
 //!
 //! Most accounts have no proxy, and their records are admitted at once. In the others, a record
-//! waits for both IP versions, and for the updates of the zone's other records.
+//! waits for the updates of the zone's other records, and for the addresses of those in other
+//! zones, so that its verdict does not depend on which source answers first.
 
 use crate::address::{Family, is_local_address, parse_addresses};
 use crate::decision::admission::visibility::{ListedVisibility, Visibility};
 use crate::decision::admission::{
-    Admission, AdmissionRefusal, HostAddress, HostnameFacts, HostnameRole, MissingFact,
+    Admission, AdmissionRefusal, HostAddress, HostnameFacts, MissingFact,
 };
 use crate::decision::app_names::AppTreatment;
 use crate::name::DomainName;
 use crate::record::Record;
-use crate::record::zone::{Exposure, PlannedAddresses, RevealedAddress, ZoneView, has_proxy};
+use crate::record::zone::{
+    Exposure, PlannedAddresses, ProxyProtection, RevealedAddress, ZoneView, has_proxy,
+};
 use crate::saved_state::left_name::LeftName;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
@@ -82,17 +86,17 @@ impl<'a> ZoneEvidence<'a> {
 
     fn finding_of_listed(&self, facts: &HostnameFacts) -> Exposure {
         let mut finding = Exposure::Absent;
-        for family in Family::BOTH.into_iter().filter(|family| gets_public(facts, *family)) {
-            let (proxied_name, is_remembered) = match self.listed.of(facts.origin, family) {
+        for (origin, family) in origins_of_public_addresses(facts) {
+            let (proxied_name, protection) = match self.listed.of(origin, family) {
                 Some(Visibility::Shown) => return Exposure::Public,
-                Some(Visibility::Hidden(name)) => (name.clone(), false),
-                Some(Visibility::Remembered(name)) => (name.clone(), true),
+                Some(Visibility::Hidden(name)) => (name.clone(), ProxyProtection::Address),
+                Some(Visibility::Remembered(name)) => (name.clone(), ProxyProtection::Remembered),
                 None => continue,
             };
 
             if finding == Exposure::Absent {
                 let has_local_address = has_local_address(facts);
-                let revealed = RevealedAddress { proxied_name, has_local_address, is_remembered };
+                let revealed = RevealedAddress { proxied_name, has_local_address, protection };
                 finding = Exposure::Hidden(revealed);
             }
         }
@@ -100,14 +104,14 @@ impl<'a> ZoneEvidence<'a> {
     }
 }
 
-/// Objects if the record would reveal an address, or may do so. Otherwise, returns its warning.
+/// Objects if the record would reveal an address or leave the proxy, or may do so.
 pub(super) fn check(
     facts: &HostnameFacts,
     treatment: Option<AppTreatment>,
     proxy: &ProxyFacts,
-) -> Result<Option<RevealedAddress>, Admission> {
+) -> Result<(), Admission> {
     if !is_first_direct_record(facts, treatment)? || has_nothing_to_reveal(facts, proxy)? {
-        return Ok(None);
+        return Ok(());
     }
     if !proxy.has_all_updates {
         return Err(Admission::Needs(MissingFact::OtherUpdates));
@@ -116,16 +120,17 @@ pub(super) fn check(
     // A hostname without an exposure has got the proxy in this round.
     let zone = own_zone(proxy)?;
     if !zone.exposures.iter().any(|by_name| by_name.contains_key(facts.name())) {
-        return Ok(None);
+        return Ok(());
     }
 
     match find_exposure(facts, proxy)? {
-        Exposure::Public => Ok(None),
-        // The table for apps has its own warning.
-        Exposure::BehindWildcard(_) if facts.template.is_for_app() => Ok(None),
-        Exposure::BehindWildcard(revealed) => Ok(Some(revealed)),
+        Exposure::Public => Ok(()),
+        // The table for apps has decided whether the app gets the proxy of its wildcard.
+        Exposure::BehindWildcard(_) if facts.template.is_for_app() => Ok(()),
         Exposure::Absent => judge(facts, None),
-        Exposure::Hidden(revealed) => judge(facts, Some(revealed)),
+        Exposure::Hidden(revealed) | Exposure::BehindWildcard(revealed) => {
+            judge(facts, Some(revealed))
+        }
     }
 }
 
@@ -173,16 +178,9 @@ fn all_zones<'p>(proxy: &'p ProxyFacts) -> Result<&'p ZoneEvidence<'p>, Admissio
     proxy.all_zones.as_ref().ok_or(Admission::Needs(MissingFact::OtherZones))
 }
 
-/// Decides about a record whose address no direct record shows. `hidden` is set if the proxy hides
-/// that address.
-fn judge(
-    facts: &HostnameFacts,
-    hidden: Option<RevealedAddress>,
-) -> Result<Option<RevealedAddress>, Admission> {
-    if matches!(facts.role, HostnameRole::Requested) {
-        return Ok(hidden);
-    }
-
+/// Decides about a record whose address no direct record shows, or whose wildcard is proxied.
+/// `hidden` is set if the proxy protects the address or the hostname.
+fn judge(facts: &HostnameFacts, hidden: Option<RevealedAddress>) -> Result<(), Admission> {
     let is_ipv6 = facts.family() == Family::V6;
     if is_ipv6 && *facts.other_address == HostAddress::Unknown {
         return Err(Admission::Needs(MissingFact::Ipv4OfProxiedSites));
@@ -190,7 +188,7 @@ fn judge(
 
     let may_omit = is_ipv6 && (facts.has_automatic_types || facts.template.is_for_app());
     match hidden {
-        None => Ok(None),
+        None => Ok(()),
         Some(revealed) if revealed.has_local_address && may_omit => {
             Err(Admission::Leave(LeftName::hidden_address()))
         }
@@ -198,9 +196,20 @@ fn judge(
     }
 }
 
-fn gets_public(facts: &HostnameFacts, family: Family) -> bool {
-    let addresses = parse_addresses(facts.address_of(family).values());
-    addresses.into_iter().any(|address| !is_local_address(address))
+/// The hostname's own origin, and all others that have given one of its public addresses.
+fn origins_of_public_addresses<'f>(facts: &HostnameFacts<'f>) -> Vec<(&'f str, Family)> {
+    let mut origins = Vec::new();
+    for family in Family::BOTH {
+        let mut addresses = parse_addresses(facts.address_of(family).values());
+        addresses.retain(|address| !is_local_address(*address));
+        if !addresses.is_empty() {
+            origins.push((facts.origin, family));
+        }
+
+        let equal = facts.detected.iter().filter(|one| addresses.contains(&one.address));
+        origins.extend(equal.map(|one| (one.origin.as_str(), family)));
+    }
+    origins
 }
 
 /// Whether the hostname gets a LAN address, or keeps one.

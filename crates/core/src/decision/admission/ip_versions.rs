@@ -16,7 +16,8 @@
 //! | The hostname is listed, and was made by hand with only the other version. | left out |
 //! | Its wildcard neither has nor gets this version. The machine has the other one, and the wildcard has that address or is listed with the same source. | left out |
 //!
-//! A wildcard that is an alias does not count.
+//! A wildcard that is an alias stands for its target if Dynflare updates that, and otherwise does
+//! not count.
 
 use crate::address::{Family, is_local_address, is_unused_placeholder};
 use crate::decision::admission::{
@@ -136,7 +137,7 @@ fn omission_below_wildcard(facts: &HostnameFacts) -> Result<Option<LeftName>, Mi
 
     let has_same_origin = wildcard.updated_families.values().any(|origin| origin == facts.origin);
     let has_address = |record: &Record| contains_content(record.key.rtype, values, &record.content);
-    let leads_here = has_same_origin || wildcard.records.iter().any(has_address);
+    let leads_here = has_same_origin || wildcard.addresses().iter().any(has_address);
 
     let left = LeftName { wildcard: Some(wildcard.name().clone()), ..LeftName::OMITTED_FAMILY };
     Ok(leads_here.then_some(left))
@@ -144,7 +145,7 @@ fn omission_below_wildcard(facts: &HostnameFacts) -> Result<Option<LeftName>, Mi
 
 /// Whether a wildcard neither has nor gets any other record than those of this family.
 fn only_has(wildcard: &CoveringWildcard, family: Family) -> bool {
-    wildcard.records.iter().all(|record| record.key.rtype.family() == Some(family))
+    wildcard.addresses().iter().all(|record| record.key.rtype.family() == Some(family))
         && !wildcard.updated_families.contains_key(&family.other())
 }
 

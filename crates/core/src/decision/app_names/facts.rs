@@ -25,8 +25,8 @@ pub struct CoveringWildcard {
     pub is_proxied: bool,
     /// Whether Dynflare updates the wildcard, or the target of its alias, at this account.
     pub is_updated: bool,
-    /// The families that the configuration gives the wildcard, each with the
-    /// [origin](crate::decision::admission::HostnameFacts::origin) of its address.
+    /// The families that the configuration gives the wildcard or the target of its alias, each with
+    /// the [origin](crate::decision::admission::HostnameFacts::origin) of its address.
     pub updated_families: BTreeMap<Family, String>,
     /// Whether the provider cannot have other records below it.
     pub excludes_hosts: bool,
@@ -36,6 +36,11 @@ impl CoveringWildcard {
     /// Its name, such as `*.example.org`.
     pub fn name(&self) -> &DomainName {
         &self.records[0].key.name
+    }
+
+    /// The addresses of its target if Dynflare updates that, or else its own records.
+    pub fn addresses(&self) -> &[Record] {
+        if self.is_updated && !self.target.is_empty() { &self.target } else { &self.records }
     }
 }
 
@@ -120,7 +125,7 @@ impl AppNameFacts<'_> {
     }
 
     /// Whether the hostname showed a public address without the proxy until Dynflare deleted its
-    /// records. A check forgets such records a day after their deletion.
+    /// records. See [`SavedState::forget_deleted_records`] for how long that is known.
     pub(super) fn was_direct_before_deletion(&self) -> bool {
         let mut deleted_values = Vec::new();
         for family in Family::BOTH {

@@ -69,6 +69,12 @@ impl<'z> AliasChain<'z> {
         Some(&proxied.first()?.key.name)
     }
 
+    /// Whether the proxy passes its visitors on to Cloudflare Tunnel.
+    pub fn ends_at_tunnel(&self) -> bool {
+        self.proxied_name().is_some()
+            && matches!(&self.end, AliasEnd::OtherZone(target) if is_tunnel(target.as_str()))
+    }
+
     /// The addresses in its records.
     pub fn addresses(&self) -> BTreeSet<IpAddr> {
         self.links.iter().copied().flatten().filter_map(Record::address).collect()
@@ -83,4 +89,9 @@ pub fn find_alias(records: &[Record]) -> Option<&Record> {
 /// The target of the alias among the records of a hostname.
 pub fn alias_target(records: &[Record]) -> Option<DomainName> {
     DomainName::parse(&find_alias(records)?.content).ok()
+}
+
+/// Whether the target of an alias is a tunnel of Cloudflare.
+pub fn is_tunnel(alias_target: &str) -> bool {
+    alias_target.trim_end_matches('.').ends_with(".cfargotunnel.com")
 }

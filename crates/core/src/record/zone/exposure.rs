@@ -13,7 +13,7 @@
 use crate::address::{Family, is_local_address, parse_addresses};
 use crate::name::DomainName;
 use crate::record::Record;
-use crate::record::zone::{Coverage, ZoneView, has_proxy};
+use crate::record::zone::{AliasChain, Coverage, ZoneView, has_proxy};
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -58,8 +58,21 @@ pub struct RevealedAddress {
     pub proxied_name: DomainName,
     /// Whether the record's hostname also has a LAN address, which Cloudflare cannot proxy.
     pub has_local_address: bool,
-    /// Whether only the saved state knows that the proxied hostname has hidden the address.
-    pub is_remembered: bool,
+    /// What the proxied hostname does for the record's hostname.
+    pub protection: ProxyProtection,
+}
+
+/// What a new direct record would put an end to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum ProxyProtection {
+    /// The proxy hides its address.
+    Address,
+    /// The same, but only the saved state knows that.
+    Remembered,
+    /// Its address is public, but a wildcard leads its visitors to the proxy.
+    Wildcard,
+    /// A wildcard leads its visitors to Cloudflare Tunnel.
+    Tunnel,
 }
 
 impl PlannedAddresses {
@@ -137,10 +150,9 @@ impl ZoneView {
         self.known_records(name).iter().filter_map(Record::address)
     }
 
-    /// The proxied name that answers for a hostname without records: its wildcard, or a hostname to
-    /// which the aliases of that wildcard lead.
-    fn proxy_behind_wildcard(&self, name: &DomainName) -> Option<&DomainName> {
-        self.follow(self.answer(name).wildcard()?).proxied_name()
+    /// The way of a hostname without records through its wildcard, and the aliases of that wildcard.
+    fn follow_wildcard(&self, name: &DomainName) -> Option<AliasChain<'_>> {
+        Some(self.follow(self.answer(name).wildcard()?))
     }
 }
 
@@ -229,11 +241,6 @@ impl<'z> ZoneAddresses<'z> {
         kept.retain(|address| records.iter().all(|record| !record.replaced.contains(address)));
         let mut all = kept.iter().chain(records.iter().flat_map(|record| &record.addresses));
         let has_local_address = all.any(|address| is_local_address(*address));
-        let revealed = |proxied_name: &DomainName| RevealedAddress {
-            proxied_name: proxied_name.clone(),
-            has_local_address,
-            is_remembered: false,
-        };
 
         // The update may only know one IP version, but a proxied hostname can show the other one.
         let proxied_name = connection.iter().find_map(|address| self.proxied.get(address).copied());
@@ -241,13 +248,26 @@ impl<'z> ZoneAddresses<'z> {
         let is_public =
             !connection.is_disjoint(&self.direct) || siblings.any(|one| kept.contains(&one));
 
-        let wildcard = self.known.proxy_behind_wildcard(name);
+        let chain = self.known.follow_wildcard(name);
+        let wildcard = chain.as_ref().and_then(AliasChain::proxied_name);
+        let protection = match chain {
+            Some(chain) if chain.ends_at_tunnel() => ProxyProtection::Tunnel,
+            _ if is_public => ProxyProtection::Wildcard,
+            _ => ProxyProtection::Address,
+        };
+        let revealed = |proxied_name: &DomainName| RevealedAddress {
+            proxied_name: proxied_name.clone(),
+            has_local_address,
+            protection,
+        };
+
         if is_public {
             return wildcard
                 .map_or(Exposure::Public, |one| Exposure::BehindWildcard(revealed(one)));
         }
 
-        let hiding_name = proxied_name.or(wildcard).or(outdated);
+        let tunnel = wildcard.filter(|_| protection == ProxyProtection::Tunnel);
+        let hiding_name = tunnel.or(proxied_name).or(wildcard).or(outdated);
         hiding_name.map_or(Exposure::Absent, |one| Exposure::Hidden(revealed(one)))
     }
 }

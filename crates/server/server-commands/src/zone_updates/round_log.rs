@@ -6,8 +6,7 @@ use crate::zone_updates::zone_round::ZoneRoundRecord;
 use dynflare_messages::clean::Cleaner;
 use dynflare_net::text::quantity::pluralize;
 use dynflare_report::cause::undeleted_values;
-use dynflare_report::event::{LogEvent, RecordEvent};
-use dynflare_report::revealed_address::{OptionPlace, explain_revealed};
+use dynflare_report::event::LogEvent;
 
 /// The maximum number of failed records that are logged for each round, because they usually have
 /// the same cause.
@@ -32,21 +31,11 @@ pub(super) fn log_round(queue: &ZoneQueue, results: &[ZoneRoundRecord], with_cha
                 queue.log(LogEvent::Notice(text));
             }
             queue.log(LogEvent::Record(Box::new(event.clone())));
-            log_revealed_address(queue, event);
         }
     }
 
     if failures > MAX_LOGGED_FAILURES {
         let hidden = pluralize(failures - MAX_LOGGED_FAILURES, "more failed update");
         queue.log(LogEvent::Notice(format!("{}: {hidden} will be retried", queue.zone)));
-    }
-}
-
-/// A router's updates keep a proxy that is turned on at Cloudflare.
-fn log_revealed_address(queue: &ZoneQueue, event: &RecordEvent) {
-    if let Some(revealed) = event.provider.revealed_address() {
-        let warning = explain_revealed(revealed, OptionPlace::Dashboard);
-        let hint = warning.hint.unwrap_or_default();
-        queue.log(LogEvent::Notice(format!("{}: {}; {hint}", event.key.name, warning.cause)));
     }
 }

@@ -9,16 +9,17 @@ use dynflare_config::Settings;
 use dynflare_core::address::DetectedAddress;
 use dynflare_core::decision::safety::SafetyLimits;
 use dynflare_core::desired::record_policy::{CleanupPolicy, RecordPolicy};
-use dynflare_core::desired::{AgreedAddresses, RecordTemplate, TakeoverPolicy};
+use dynflare_core::desired::{AgreedAddresses, DriftPolicy, RecordTemplate, TakeoverPolicy};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::KnownValues;
-use dynflare_core::record::{RecordType, RrSetKey};
+use dynflare_core::record::{RecordAttributes, RecordType, RrSetKey};
 use dynflare_edit::lookup;
 use dynflare_engine::round::{
     AddressInput, AdmissionInput, ManagedRecord, Round, RoundMode, UnsavedFailures,
 };
 use dynflare_engine::state::StateHandle;
+use dynflare_provider::registry::AttributeKind;
 use dynflare_provider::{AccountPlan, Adapter, RecordRestriction, find_restriction};
 use dynflare_report::event::{ApplyProgress, RecordEvent, RecordOutcome};
 use dynflare_round_setup::RoundSetup;
@@ -77,6 +78,13 @@ impl<'a> ScratchRecord<'a> {
         let key = RrSetKey { name, rtype: RecordType::A };
         let template = RecordTemplate::new(key, configured.template.owner().clone(), Vec::new());
         let template = template.expect("invariant: an address record needs no content");
+
+        // Without this option, the record would be refused below a proxied wildcard.
+        let has_proxy = matches!(adapter, Adapter::Records(records) if records.info().supports(AttributeKind::Proxied));
+        let proxied = has_proxy.then_some(false);
+        let attributes = RecordAttributes { proxied, ..RecordAttributes::default() };
+        let template = template.with_attributes(attributes, DriftPolicy::Leave);
+        let template = template.expect("invariant: only a comment can be invalid");
 
         let record = ManagedRecord {
             zone: Some(zone.name),

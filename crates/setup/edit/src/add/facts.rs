@@ -111,8 +111,6 @@ pub(super) enum Objection {
     HidesIpv6,
     /// It is refused.
     RevealsAddress,
-    /// It is written with a warning, because the address is public anyway.
-    LeavesWildcard,
 }
 
 /// What a record contains now.

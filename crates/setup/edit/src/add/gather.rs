@@ -313,7 +313,7 @@ fn objection(event: &RecordEvent) -> Option<Objection> {
             Some(Objection::WildcardLacksVersion)
         }
         _ if event.entry.is_omitted => Some(Objection::OmitsVersion),
-        _ => event.provider.revealed_address().map(|_| Objection::LeavesWildcard),
+        _ => None,
     }
 }
 

@@ -9,7 +9,7 @@ use dynflare_core::fault::FaultClass;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::{PlanNote, PlanRefusal, UnmanagedReason};
 use dynflare_core::saved_state::SavedState;
-use dynflare_engine::event::{ProviderFacts, RecordEvent, RecordOutcome};
+use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_engine::round::RoundMode;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::problem::{Problem, ProblemLevel};
@@ -37,15 +37,6 @@ impl PreparedEdit {
                 && with_address.contains(&event.key.name)
         };
         let mut shown = events.iter().filter(|event| !is_needless(event)).cloned().collect_vec();
-
-        // A concern already warns about a named hostname that leaves a proxied wildcard.
-        for event in &mut shown {
-            if self.named.contains_key(&event.account_rrset_key())
-                && let ProviderFacts::Readable(facts) = &mut event.provider
-            {
-                facts.revealed_address = None;
-            }
-        }
 
         // After an update, the task prints the notes about further values below its result. These
         // lines then leave them out, together with the plan's own notes about the same values.

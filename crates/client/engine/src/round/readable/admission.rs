@@ -28,7 +28,9 @@ use crate::round::readable::existing_records::ExistingRecords;
 use crate::round::readable::zone::ReadableZone;
 use crate::round::record::{RecordEvents, RoundRecord};
 use addresses::{NameAddresses, wait_for_other_family};
-use dynflare_core::decision::admission::{Admission, HostAddress, MissingFact, admit};
+use dynflare_core::decision::admission::{
+    Admission, HostAddress, MissingFact, OriginAddress, admit,
+};
 use dynflare_core::record::zone::PlannedAddresses;
 use existing_names::ExistingNames;
 pub(super) use facts::RecordHistories;
@@ -44,6 +46,8 @@ pub(super) struct ZoneAdmission<'a, 'z> {
     histories: &'z RecordHistories<'a>,
     names: ExistingNames<'a>,
     proxy: ZoneProxy<'a>,
+    /// The addresses of the other zones, once the last step has waited for them.
+    detected: Vec<OriginAddress>,
     /// The records that wait for a later step.
     open: Vec<Candidate<'a>>,
     unwritten: UnwrittenRecords<'a>,
@@ -81,6 +85,7 @@ impl<'a, 'z> ZoneAdmission<'a, 'z> {
             histories,
             names: ExistingNames::read(zone, listing, records).await,
             proxy: ZoneProxy::new(records),
+            detected: Vec::new(),
             open: Vec::new(),
             unwritten: UnwrittenRecords::new(zone.context),
         }
@@ -119,6 +124,7 @@ impl<'a, 'z> ZoneAdmission<'a, 'z> {
         let open = take(&mut self.open);
         if !open.is_empty() {
             self.proxy.note_finished(finished);
+            self.detected = other_zones::detected_addresses(self.zone).await;
         }
         self.judge(open, AdmittedRecords::default()).await
     }
@@ -183,6 +189,7 @@ impl<'a, 'z> ZoneAdmission<'a, 'z> {
             facts.records = records.as_deref().ok();
             facts.wildcard = self.names.wildcard(record.name());
             facts.update = update.as_ref();
+            facts.detected = &self.detected;
             verdicts.push(admit(&facts, &proxy));
         }
         verdicts

@@ -18,7 +18,7 @@ pub(super) fn find_revealing<'f>(
     facts: &AddFacts,
 ) -> BTreeSet<&'f DomainName> {
     let is_revealing = |record: &NewRecordFacts| {
-        matches!(record.objection, Some(Objection::RevealsAddress | Objection::LeavesWildcard))
+        record.objection == Some(Objection::RevealsAddress)
             || (record.first_update.may_reveal_address()
                 && facts.hides_everywhere(&record.desired)
                 && facts.visibility.may_hide(&facts.addresses.current))

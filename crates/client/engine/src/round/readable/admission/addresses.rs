@@ -42,7 +42,7 @@ pub(super) async fn wait_for_other_family(record: RoundRecord<'_>) {
 }
 
 /// The address of a record whose detection has ended.
-fn own_address(record: RoundRecord, known: &KnownAddresses) -> HostAddress {
+pub(super) fn own_address(record: RoundRecord, known: &KnownAddresses) -> HostAddress {
     match record.template.derive_for_uplinks(&known.addresses) {
         DesiredRrSetOutcome::Desired(desired) => HostAddress::Known(desired.values),
         DesiredRrSetOutcome::Unknown(family) if may_get_address(record, family, &known.reports) => {

@@ -11,23 +11,20 @@ use crate::round::record::RoundRecord;
 use dynflare_core::decision::admission::HostAddress;
 use dynflare_core::decision::app_names::{AppDecision, AppTreatment, WildcardProxy};
 use dynflare_core::desired::app_rules::AppRules;
-use dynflare_core::name::DomainName;
 use dynflare_core::plan::KnownValues;
-use dynflare_core::record::zone::{RevealedAddress, find_alias};
+use dynflare_core::record::zone::find_alias;
 
 /// A record of an app that may be written.
 pub(super) struct AdmittedApp {
     pub(super) treatment: AppTreatment,
     finding: Option<AppFinding>,
-    /// The wildcard whose proxy the new record leaves.
-    lost_proxy: Option<DomainName>,
 }
 
 impl AdmittedApp {
     /// Saves the start or the end of an adoption. `values` are those that the record should have.
     pub(super) fn new(record: RoundRecord, decision: &AppDecision, values: &[String]) -> Self {
         let treatment = decision.treatment().expect("invariant: the decision allows a write");
-        let mut app = Self { treatment, finding: None, lost_proxy: None };
+        let mut app = Self { treatment, finding: None };
         if app.treatment != AppTreatment::AddressOnly {
             record.context.note(|state| state.forget_adoption(&record.account_rrset_key()));
         }
@@ -39,7 +36,7 @@ impl AdmittedApp {
                 app.finding = Some(AppFinding::InheritedProxy(wildcard.clone()));
             }
             AppDecision::Create(WildcardProxy::Lost(wildcard)) => {
-                app.lost_proxy = Some(wildcard.clone());
+                app.finding = Some(AppFinding::LostProxy(wildcard.clone()));
             }
             _ => {}
         }
@@ -48,16 +45,8 @@ impl AdmittedApp {
 
     /// Adds what the user should know about the decision to the record's event.
     pub(super) fn add_to(self, event: &mut RecordEvent) {
-        // A record that is created again gets the proxy that it had.
-        let has_proxy = event.is_proxied() == Some(true);
         if let ProviderFacts::Readable(facts) = &mut event.provider {
             facts.app_finding = self.finding;
-            let lost_proxy = self.lost_proxy.filter(|_| !has_proxy);
-            facts.revealed_address = lost_proxy.map(|proxied_name| RevealedAddress {
-                proxied_name,
-                has_local_address: false,
-                is_remembered: false,
-            });
         }
     }
 }

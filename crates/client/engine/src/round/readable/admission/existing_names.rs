@@ -11,6 +11,7 @@ use crate::round::readable::zone::ReadableZone;
 use crate::round::record::RoundRecord;
 use dynflare_core::decision::admission::WildcardFact;
 use dynflare_core::desired::TakeoverPolicy;
+use dynflare_core::desired::app_rules::ExistingNamePolicy;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::zone::answering_keys;
@@ -44,8 +45,8 @@ impl<'a> ExistingNames<'a> {
         };
 
         let of_apps = read_own_records(zone, listing, &apps).await;
-        let wildcards = wildcards::read(zone, names_without_records(&of_apps)).await;
-        Self { of_apps, wildcards: wildcards::with_alias_targets(zone, wildcards, policy).await }
+        let wildcards = wildcards::read(zone, names_without_records(&of_apps), policy).await;
+        Self { of_apps, wildcards }
     }
 
     /// Reads the wildcards above further hostnames.
@@ -54,7 +55,7 @@ impl<'a> ExistingNames<'a> {
         zone: &ReadableZone<'a>,
         hostnames: BTreeSet<&'a DomainName>,
     ) {
-        self.wildcards.extend(wildcards::read(zone, hostnames).await);
+        self.wildcards.extend(wildcards::read(zone, hostnames, ExistingNamePolicy::Adopt).await);
     }
 
     pub(super) fn was_wildcard_read(&self, name: &DomainName) -> bool {

@@ -1,7 +1,7 @@
 //! The facts about a record that its settings and the saved state give.
 
 use crate::round::context::RoundContext;
-use crate::round::managed_record::{AddressInput, ManagedRecord};
+use crate::round::managed_record::ManagedRecord;
 use crate::round::readable::admission::apps::is_running_app;
 use crate::round::readable::zone::{ReadableAdapter, ReadableZone};
 use crate::round::record::RoundRecord;
@@ -78,14 +78,13 @@ impl<'a> KnownRecord<'a> {
         Self { settings, origin: settings.origin(), has_other_type, history }
     }
 
-    /// Its facts as a listed or requested record, before anything has been read or detected.
+    /// Its facts as a listed record, before anything has been read or detected.
     pub(super) fn facts(&self, zone: &ReadableZone<'a>) -> HostnameFacts<'_> {
         let settings = self.settings;
-        let is_requested = matches!(settings.addresses, AddressInput::Given(_));
         HostnameFacts {
             account: &settings.account,
             template: &settings.template,
-            role: if is_requested { HostnameRole::Requested } else { HostnameRole::Listed },
+            role: HostnameRole::Listed,
             has_automatic_types: settings.has_automatic_types,
             has_other_type: self.has_other_type,
             origin: &self.origin,
@@ -98,6 +97,7 @@ impl<'a> KnownRecord<'a> {
             records: None,
             wildcard: WildcardFact::Unread,
             update: None,
+            detected: &[],
         }
     }
 }

@@ -7,16 +7,20 @@
 
 use crate::round::configured::{AllZones, ConfiguredRecord};
 use crate::round::context::RoundContext;
+use crate::round::desired::waiting_records::WaitingRecords;
 use crate::round::isolation::run_all;
+use crate::round::readable::admission::addresses::own_address;
 use crate::round::readable::zone::{ReadableAdapter, ReadableZone};
 use crate::round::readable::zone_lookup::ZoneFinder;
-use dynflare_core::decision::admission::ListedVisibility;
+use crate::round::record::RoundRecord;
+use dynflare_core::address::parse_addresses;
+use dynflare_core::decision::admission::{ListedVisibility, OriginAddress};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::zone::ZoneQuery;
 use dynflare_core::record::zone::ZoneView;
 use itertools::Itertools as _;
 use parking_lot::Mutex;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
@@ -44,6 +48,32 @@ pub(super) async fn read(context: &RoundContext) -> AllZones {
         visibility.add_remembered(key, proxied_name);
     }
     AllZones { listings: listings.into_values().flatten().collect(), visibility }
+}
+
+/// Waits for the addresses of the round's records outside of this zone. If one of them is also that
+/// of a new record, the listing of the other zone would show it or not, depending on its time.
+pub(super) async fn detected_addresses(zone: &ReadableZone<'_>) -> Vec<OriginAddress> {
+    let mut records = RoundRecord::all(zone.context);
+    records.retain(|record| {
+        let is_in_zone =
+            record.account == zone.account && record.name().is_within(&zone.identity.name);
+        !is_in_zone
+            && record.key().rtype.is_address()
+            && record.is_detected()
+            && !record.template.has_host_id()
+            && has_proxy(zone.context, &record.adapter_key())
+    });
+
+    let mut detected = BTreeSet::new();
+    let mut waiting = WaitingRecords::new(&records);
+    while let Some(ready) = waiting.next().await {
+        for (record, known) in ready {
+            for address in parse_addresses(own_address(record, &known).values()) {
+                detected.insert(OriginAddress { origin: record.origin(), address });
+            }
+        }
+    }
+    detected.into_iter().collect()
 }
 
 fn has_proxy(context: &RoundContext, adapter_key: &str) -> bool {

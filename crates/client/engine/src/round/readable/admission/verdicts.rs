@@ -1,17 +1,14 @@
 //! Carries out the verdicts: a record either goes on to its update, or gets its event here.
 
-use crate::event::{ProviderFacts, RecordEvent, RecordOutcome};
+use crate::event::{RecordEvent, RecordOutcome};
 use crate::round::desired::waiting_records::ReadyRecords;
 use crate::round::readable::admission::apps::{self, AdmittedApp};
 use crate::round::readable::admission::{Candidate, ZoneAdmission, conflicts, omissions};
 use crate::round::record::{RecordEvents, RoundRecord};
-use dynflare_core::decision::admission::{
-    Admission, AdmissionRefusal, AdmissionTerms, HostAddress, MissingFact,
-};
-use dynflare_core::decision::app_names::AppTreatment;
+use dynflare_core::decision::admission::{Admission, AdmissionRefusal, HostAddress, MissingFact};
+use dynflare_core::decision::app_names::{AppDecision, AppTreatment};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::PlanRefusal;
-use dynflare_core::record::zone::RevealedAddress;
 use dynflare_core::saved_state::left_name::{LeftName, LeftReason};
 use std::collections::BTreeMap;
 
@@ -28,8 +25,6 @@ pub(crate) struct AdmittedRecords<'a> {
 #[derive(Default)]
 pub(crate) struct AdmittedTerms<'a> {
     apps: BTreeMap<RoundRecord<'a>, AdmittedApp>,
-    /// The records that are written although they leave the proxy.
-    warnings: BTreeMap<RoundRecord<'a>, RevealedAddress>,
 }
 
 impl<'a> AdmittedTerms<'a> {
@@ -43,26 +38,15 @@ impl<'a> AdmittedTerms<'a> {
         for (record, app) in self.apps {
             events.entry(record).and_modify(|event| app.add_to(event));
         }
-
-        for (record, revealed) in self.warnings {
-            if let Some(event) = events.get_mut(&record)
-                && let ProviderFacts::Readable(facts) = &mut event.provider
-            {
-                facts.revealed_address = Some(revealed);
-            }
-        }
     }
 }
 
 impl<'a> AdmittedRecords<'a> {
-    fn add(&mut self, candidate: Candidate<'a>, terms: AdmissionTerms) {
+    fn add(&mut self, candidate: Candidate<'a>, app: Option<AppDecision>) {
         let Candidate { record, known, addresses, .. } = candidate;
-        if let Some(decision) = terms.app {
+        if let Some(decision) = app {
             let app = AdmittedApp::new(record, &decision, addresses.own.values());
             self.terms.apps.insert(record, app);
-        }
-        if let Some(revealed) = terms.revealed {
-            self.terms.warnings.insert(record, revealed);
         }
         self.ready.push((record, known));
     }
@@ -87,7 +71,7 @@ impl<'a> ZoneAdmission<'a, '_> {
         );
 
         match verdict {
-            Admission::Write(terms) => admitted.add(candidate, terms),
+            Admission::Write(app) => admitted.add(candidate, app),
             Admission::Leave(left) if is_worth_reporting(&left, &candidate) => {
                 self.leave(candidate, left);
             }
@@ -101,10 +85,6 @@ impl<'a> ZoneAdmission<'a, '_> {
             Admission::Refuse(refusal) => {
                 let event = self.refusal_event(&candidate, refusal);
                 self.unwritten.add_failed(record, event, candidate.known);
-            }
-            // A router that sends its address to `dynflare serve` must not depend on this listing.
-            Admission::Needs(MissingFact::WholeZone) if record.is_requested() => {
-                admitted.add(candidate, AdmissionTerms::default());
             }
             Admission::Needs(fact) => {
                 let event = record.failed_event(self.fault_behind(fact, record));
@@ -144,7 +124,9 @@ impl<'a> ZoneAdmission<'a, '_> {
             MissingFact::Ipv4OfProxiedSites => Some(unknown_ipv4_fault()),
             MissingFact::Records => self.names.records(self.zone, self.listing, record).err(),
             MissingFact::Wildcard => self.names.wildcard_fault(record.name()),
-            MissingFact::WholeZone => self.proxy.listing_fault().map(with_proxy_hint),
+            MissingFact::WholeZone => {
+                self.proxy.listing_fault().map(|fault| with_proxy_hint(fault, record))
+            }
             MissingFact::Update(_) | MissingFact::OtherUpdates | MissingFact::OtherZones => None,
         };
         fault.expect("invariant: only a failure keeps a fact missing")
@@ -161,8 +143,9 @@ fn is_worth_reporting(left: &LeftName, candidate: &Candidate) -> bool {
 }
 
 /// Says why a record needs the listing of its whole zone, unless the provider's error has a hint.
-fn with_proxy_hint(fault: Fault) -> Fault {
-    if fault.hint.is_some() {
+/// A client of `dynflare serve` has no options.
+fn with_proxy_hint(fault: Fault, record: RoundRecord) -> Fault {
+    if fault.hint.is_some() || record.is_requested() {
         return fault;
     }
     fault.with_hint(

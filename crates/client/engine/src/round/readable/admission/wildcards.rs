@@ -1,7 +1,7 @@
 //! Finds the wildcards that answer for hostnames without records.
 //!
-//! If the wildcard of an app is an alias, its target is read as well, because the first run has no
-//! state that shows whether the target is local or proxied.
+//! If a wildcard is an alias, its target is read as well, because the first run has no state that
+//! shows whether the target is local or proxied, and which IP versions it has.
 //!
 //! A provider with a proxy is asked for the whole zone. That also takes one request, shows all
 //! further aliases, and is what a new direct record needs next.
@@ -34,6 +34,7 @@ type FaultsByName = BTreeMap<DomainName, Fault>;
 pub(super) async fn read<'a>(
     zone: &ReadableZone<'_>,
     hostnames: BTreeSet<&'a DomainName>,
+    policy: ExistingNamePolicy,
 ) -> WildcardsByName<'a> {
     let unread = ZoneView::unread(zone.identity.name.clone());
     let above: BTreeMap<_, _> =
@@ -53,11 +54,11 @@ pub(super) async fn read<'a>(
         };
         wildcards.insert(hostname, found);
     }
-    wildcards
+    with_alias_targets(zone, wildcards, policy).await
 }
 
 /// Adds the addresses of its target, and the proxy behind it, to each wildcard that is an alias.
-pub(super) async fn with_alias_targets<'a>(
+async fn with_alias_targets<'a>(
     zone: &ReadableZone<'_>,
     wildcards: WildcardsByName<'a>,
     policy: ExistingNamePolicy,
@@ -88,9 +89,10 @@ pub(super) async fn with_alias_targets<'a>(
         }
 
         let sets = address_keys(&name).map(|key| known.rrset(&key));
-        let target = sets.into_iter().flatten().flatten().collect();
+        let target: Vec<Record> = sets.into_iter().flatten().flatten().collect();
+        let updated_families = updated_families(zone, &name, &target);
         let is_proxied = known.follow(&wildcard.records).proxied_name().is_some();
-        Ok(CoveringWildcard { target, is_proxied, ..wildcard })
+        Ok(CoveringWildcard { target, is_proxied, updated_families, ..wildcard })
     };
     let complete = |found: Result<Option<_>, Fault>| found?.map(with_target).transpose();
     wildcards.into_iter().map(|(hostname, found)| (hostname, complete(found))).collect()
@@ -165,16 +167,20 @@ fn closest_wildcard(
         target: Vec::new(),
         is_proxied: has_proxy(records),
         is_updated,
-        updated_families: updated_families(zone, records),
+        updated_families: updated_families(zone, &records[0].key.name, records),
         excludes_hosts: exclusive.is_some(),
     })
 }
 
-/// The families that the configuration gives a wildcard with these records, each with its origin.
-/// The wildcard may not be in this round, so the admission is asked whether it keeps one version.
-fn updated_families(zone: &ReadableZone, records: &[Record]) -> BTreeMap<Family, String> {
+/// The families that the configuration gives a hostname with these records, each with its origin.
+/// The hostname may not be in this round, so the admission is asked whether it keeps one version.
+fn updated_families(
+    zone: &ReadableZone,
+    name: &DomainName,
+    records: &[Record],
+) -> BTreeMap<Family, String> {
     let mut families = BTreeMap::new();
-    for configured in zone.context.configured().of_name(&records[0].key.name) {
+    for configured in zone.context.configured().of_name(name) {
         let settings = configured.settings;
         if settings.account != zone.account {
             continue;

@@ -74,10 +74,10 @@ fn objection(facts: &AddFacts, hostname: &NewHostname, rtype: RecordType) -> Opt
         records: Some(facts.existing_records(hostname)),
         wildcard: wildcard.as_ref().map_or(WildcardFact::Absent, WildcardFact::Found),
         update: Some(&hostname.records[&rtype].first_update),
+        detected: &[],
     };
 
     match admit(&hostname_facts, &proxy) {
-        Admission::Write(terms) => terms.revealed.map(|_| Objection::LeavesWildcard),
         Admission::Leave(left) if left.reason == LeftReason::HiddenAddress => {
             Some(Objection::HidesIpv6)
         }
