@@ -1,6 +1,7 @@
-//! The web UI behind a reverse proxy in Docker's own network, set up as in the guide.
+//! Reverse proxies in Docker's own network, set up as in the guides: for the web UI, and for
+//! discovery.
 
-use super::{GUIDE, HOME, Host, block, env_with_password, recommended};
+use super::{GUIDE, HOME, Host, SERVICES_GUIDE, TOKEN, block, env_with_password, recommended};
 use dynflare_testkit::requirements::{downloaded, installed};
 use std::path::Path;
 
@@ -89,5 +90,54 @@ async fn a_login_through_traefik_or_nginx_counts_for_the_visitor_and_not_for_the
         let log = host.wait_for_log("page: login from");
         let logins = log.matches(&format!("page: login from {VISITOR}\n")).count();
         assert_eq!(logins, earlier_logins + 1, "{log}");
+    }
+}
+
+/// An app whose middleware has a secret, and Dynflare with the guide's URL.
+const NEIGHBOURS: &str = r#"
+  app:
+    image: busybox
+    labels:
+      traefik.http.routers.app.rule: Host("app.example.org")
+      traefik.http.routers.app.middlewares: key
+      traefik.http.middlewares.key.headers.customrequestheaders.X-Key: s3cret
+      traefik.http.services.app.loadbalancer.server.port: "80"
+  dynflare:
+    image: dynflare
+    container_name: dynflare
+    network_mode: host
+    environment:
+      CLOUDFLARE_API_TOKEN: YOUR_TOKEN
+      DYNFLARE_DISCOVERY_DOMAINS: example.org
+      DYNFLARE_DISCOVERY_TRAEFIK: http://127.0.0.1:8080
+"#;
+
+#[dynflare_testkit::test(multi_thread)]
+async fn traefik_shows_its_routers_to_dynflare_but_no_middleware_to_a_neighbour() {
+    let Some(servers) = downloaded("web-servers") else { return };
+    let Some(host) = Host::with_root_engine() else { return };
+    let docker = &host.docker;
+
+    // The official image has the same entry point and port.
+    docker.succeed(&format!(
+        r#"mkdir traefik && cp '{}' traefik && tar -C traefik -c . | docker import \
+        --change 'ENTRYPOINT ["/traefik"]' --change 'EXPOSE 80' - traefik"#,
+        servers.join("bin/traefik").display()
+    ));
+    let recipe = block(SERVICES_GUIDE, "api@internal");
+    host.up(&format!("{recipe}{}", NEIGHBOURS.replace("YOUR_TOKEN", TOKEN)));
+    host.wait_for_record("app", "11.22.33.44");
+
+    let ask_as_neighbour = |path: &str| {
+        let request = format!("printf 'GET {path} HTTP/1.0\\r\\n\\r\\n'; sleep 1");
+        docker.shell(&format!("({request}) | docker compose exec -T app busybox nc traefik 8080")).1
+    };
+    let routers = ask_as_neighbour("/api/http/routers");
+    assert!(routers.contains("app.example.org") && !routers.contains("s3cret"), "{routers}");
+
+    for path in ["/api/http/middlewares", "/api/rawdata", "/api/version/../rawdata", "/dashboard/"]
+    {
+        let response = ask_as_neighbour(path);
+        assert!(response.contains(" 404 ") && !response.contains("s3cret"), "{path}: {response}");
     }
 }
