@@ -5,15 +5,17 @@
 //! 1. no direct record with an address that only proxied records had
 //! 2. no hand-made hostname, and no site below a wildcard, that gains an IP version
 //! 3. no record with a VPN's address
+//! 4. no site that visitors have reached through the proxy, and that leaves it
+//! 5. no new record beside one with the comment `dynflare:other`
 //!
 //! `plan` must show each refusal in advance. At the end, the user writes the option that each
 //! refusal has named, which must end it.
 //!
 //! In further lives, a [`person`] runs the tasks at a terminal and in the web UI. Their answers can
-//! allow each of the three, and after each success:
+//! allow each of the first four, and after each success:
 //!
-//! 4. Every hostname that they have accepted is in the configuration, and has the address.
-//! 5. The result's first sentence is true of the provider's records.
+//! 6. Every hostname that they have accepted is in the configuration, and has the address.
+//! 7. The result's first sentence is true of the provider's records.
 
 mod entry;
 mod life;
@@ -44,7 +46,7 @@ fn no_life_does_harm_that_the_user_has_not_chosen() {
     let mut lives = if selected_seeds().is_some() { Vec::new() } else { Life::examples() };
     lives.extend(selected_seeds().unwrap_or(0..length(24, 400)).map(Life::generate));
 
-    judge_lives(&lives, &[Invariant::Plan, Invariant::Hint]);
+    judge_lives(&lives, &[Invariant::OtherOwner, Invariant::Plan, Invariant::Hint]);
 }
 
 #[test]
@@ -89,7 +91,7 @@ fn judge_lives(lives: &[Life], further: &[Invariant]) {
 async fn live(lab: &NetworkLab, life: &Life) -> (LifeReferee, String) {
     let records = home_zones::parse(&life.zones);
     let mut installation = Installation::new(lab, &tested_program(), &records);
-    let mut user = User::move_in(life, &mut installation);
+    let mut user = User::move_in(life, &mut installation).await;
     let mut referee = LifeReferee::new(&records);
 
     for step in &life.steps {

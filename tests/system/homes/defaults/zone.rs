@@ -33,6 +33,20 @@ impl<'r> Snapshot<'r> {
         self.of(name).iter().any(|record| record.proxied)
     }
 
+    pub(super) fn alias_target(self, name: &str) -> Option<&'r str> {
+        let alias = self.of(name).into_iter().find(|record| record.rtype == "CNAME")?;
+        Some(&alias.content)
+    }
+
+    /// Whether visitors of a hostname get the proxy, also through a wildcard or an alias.
+    pub(super) fn leads_to_proxy(self, name: &str) -> bool {
+        let zone = zone_of(name).expect("a zone");
+        let wildcard = format!("*.{zone}");
+        let owner = if name != zone && self.of(name).is_empty() { &wildcard } else { name };
+
+        self.is_proxied(owner) || self.alias_target(owner).is_some_and(|one| self.is_proxied(one))
+    }
+
     pub(super) fn is_hand_made(self, name: &str) -> bool {
         let records = self.of(name);
         !records.is_empty() && records.iter().all(|record| !has_mark(record))

@@ -13,6 +13,8 @@ const LABELS: [&str; 7] = ["@", "www", "vpn", "photos", "*", "@.net", "vpn.net"]
 /// The hostnames of apps.
 const APPS: [&str; 3] = ["photos", "git", "git.net"];
 
+pub(super) const OTHER_OWNER: &str = " for another owner";
+
 #[derive(Clone, Debug)]
 pub(super) enum LifeStep {
     /// The user writes an entry into the file.
@@ -25,9 +27,13 @@ pub(super) enum LifeStep {
     Remove(&'static str),
     /// They use a terminal or the web UI, and answer its questions.
     Errand(Errand),
+    /// nginx gets a site.
     AppComes(&'static str),
+    /// A container with the label `dynflare.name` starts.
+    ContainerComes(&'static str),
     AppGoes(&'static str),
     /// They replace the records of one hostname, such as `vpn=4`, or delete them with `vpn=`.
+    /// With [`OTHER_OWNER`] at the end, the records get the comment `dynflare:other`.
     EditDashboard(String),
     NewAddress,
     VpnStarts,
@@ -51,7 +57,9 @@ pub(super) struct Life {
 impl Life {
     /// The most important situations, which a few random lives could miss.
     pub(super) fn examples() -> Vec<Self> {
-        use LifeStep::{Add, AppComes, EditDashboard, List, NewAddress, Remove, VpnStarts};
+        use LifeStep::{
+            Add, AppComes, ContainerComes, EditDashboard, List, NewAddress, Remove, VpnStarts,
+        };
 
         let plain = |label| Wish { label, ..Wish::default() };
         let proxied = Wish { proxy: ProxyOption::On, ..plain("www") };
@@ -66,6 +74,10 @@ impl Life {
             example("*=4", vec![AppComes("photos"), List(plain("vpn")), NewAddress]),
             example("vpn=4", vec![List(plain("vpn")), EditDashboard("vpn=".to_owned())]),
             example("vpn=4", vec![VpnStarts, List(plain("www")), List(plain("vpn"))]),
+            example("*=4+ vpn=4", vec![List(plain("photos")), NewAddress]),
+            example("*=4+ vpn=4", vec![List(plain("*")), ContainerComes("git"), NewAddress]),
+            example("@=4 *=>@", vec![List(plain("@")), AppComes("git"), List(plain("photos"))]),
+            example("", vec![List(plain("www")), EditDashboard(format!("www=VPS{OTHER_OWNER}"))]),
         ]
     }
 
@@ -112,10 +124,16 @@ impl Story {
         let mut hostnames = Vec::new();
         for (label, share) in [("@", 4), ("www", 2), ("*", 3), ("@.net", 1)] {
             if random.chance(share, 6) && self.has_zone_of(label) {
-                hostnames.push(format!("{label}={}", self.values(random, is_proxied)));
+                let is_alias = label == "*" && random.chance(1, 2);
+                let values = if is_alias {
+                    pick(random, &[">@", ">@", ">@+", "TUNNEL+"]).to_owned()
+                } else {
+                    self.values(random, is_proxied)
+                };
+                hostnames.push(format!("{label}={values}"));
             }
         }
-        if random.chance(1, 4) {
+        if random.chance(1, 3) {
             hostnames.push(format!("vpn={}", self.values(random, false)));
         }
         hostnames.join(" ")
@@ -166,9 +184,13 @@ impl Story {
             7 | 8 => LifeStep::Remove(take(&mut self.listed, random)?),
             9 | 10 if !self.apps.contains(&app) => {
                 self.apps.push(app);
-                LifeStep::AppComes(app)
+                pick(random, &[LifeStep::AppComes, LifeStep::ContainerComes])(app)
             }
             9 | 10 => LifeStep::AppGoes(take(&mut self.apps, random)?),
+            11 | 12 if random.chance(1, 4) => {
+                let label = if self.listed.is_empty() { label } else { pick(random, &self.listed) };
+                LifeStep::EditDashboard(format!("{label}=VPS{OTHER_OWNER}"))
+            }
             11 | 12 => {
                 let is_proxied = random.chance(1, 2);
                 let values = self.values(random, is_proxied);

@@ -6,13 +6,13 @@
 //!   they have the current address and are in the hostname's own zone
 //! * showing it while a listed hostname is direct, even if that is outdated or being restored
 //! * updating or restoring a hostname that has been direct, unless a person's task takes it over
-//! * both IP versions below an unlisted wildcard that is outdated
+//! * both IP versions below an unlisted wildcard that is outdated, or an alias of an unlisted name
 //! * both IP versions for a hostname that was deleted before Dynflare had read it
 
 use super::user::User;
 use crate::homes::defaults::network::VPN_ADDRESSES;
 use crate::homes::defaults::random_home::{BOTH_TYPES, ProxyOption, Wish};
-use crate::homes::defaults::zone::Snapshot;
+use crate::homes::defaults::zone::{Snapshot, is_marked_other};
 use dynflare_testkit::cloudflare::FakeRecord;
 use dynflare_testkit::home_zones::{describe, full_name, value, zone_of};
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,6 +25,8 @@ pub(super) enum Invariant {
     HiddenAddress,
     IpVersions,
     VpnAddress,
+    Proxy,
+    OtherOwner,
     Plan,
     Hint,
     Accepted,
@@ -32,7 +34,8 @@ pub(super) enum Invariant {
 }
 
 impl Invariant {
-    pub(super) const HARMS: [Self; 3] = [Self::HiddenAddress, Self::IpVersions, Self::VpnAddress];
+    pub(super) const HARMS: [Self; 4] =
+        [Self::HiddenAddress, Self::IpVersions, Self::VpnAddress, Self::Proxy];
 }
 
 #[derive(Default)]
@@ -122,6 +125,15 @@ impl LifeReferee {
         self.shown.extend(direct(change.before).map(|record| record.content.clone()));
 
         for name in change.managed_names() {
+            if self.must_stay_proxied(change, name) {
+                let is_kept = after.of(name).is_empty() || after.leads_to_proxy(name);
+                self.expect(Invariant::Proxy, is_kept, &format!("{name} is direct: {records}"));
+            }
+            if change.is_of_other_owner(name) {
+                let is_kept = after.of(name) == before.of(name);
+                self.expect(Invariant::OtherOwner, is_kept, &format!("{name} changed: {records}"));
+            }
+
             for rtype in change.user.connection.types() {
                 let is_shown =
                     change.has_current(change.after, name, rtype) && !change.after.is_proxied(name);
@@ -202,6 +214,19 @@ impl LifeReferee {
         (self.remembered_types.contains(rtype) && !takes_over) || before.0.iter().any(hides)
     }
 
+    /// Whether visitors reach a hostname through the proxy, and the user has not chosen otherwise.
+    fn must_stay_proxied(&self, change: &Change, name: &str) -> bool {
+        let Change { user, before, after, .. } = change;
+        let is_chosen = change.wish(name).proxy == ProxyOption::Off || user.idle.contains(name);
+
+        // The same step may have turned off the proxy of the wildcard.
+        let wildcard = format!("*.{}", zone_of(name).expect("a zone"));
+        let is_new = before.of(name).is_empty();
+        let is_excused = self.once_direct.contains(name) || !after.leads_to_proxy(&wildcard);
+
+        before.leads_to_proxy(name) && !is_chosen && !(is_new && is_excused)
+    }
+
     /// Whether a hostname has worked without this type, and the user has not asked for it.
     fn must_stay_without(&self, change: &Change, name: &str, rtype: &str) -> bool {
         let before = change.before;
@@ -273,10 +298,26 @@ impl Change<'_> {
         records.has_value(name, self.user.connection.address(rtype))
     }
 
+    /// Whether the hostname only has marked records, and the user has not asked for another type.
+    fn is_of_other_owner(&self, name: &str) -> bool {
+        let records = self.before.of(name);
+        let is_listed = self.wish(name).types.is_none_or(|types| types.contains(&"A"));
+        is_listed && !records.is_empty() && records.into_iter().all(is_marked_other)
+    }
+
+    /// The hostname whose addresses a zone's wildcard has: its listed target, or else itself.
+    fn owner_of_wildcard(&self, zone: &str) -> String {
+        let wildcard = format!("*.{zone}");
+        let target = self.before.alias_target(&wildcard).filter(|target| {
+            self.user.wishes.contains_key(*target) && !self.user.idle.contains(*target)
+        });
+        target.map_or(wildcard, str::to_owned)
+    }
+
     /// Whether a wildcard leads the hostname to this machine, and neither has nor gets this type.
     fn has_wildcard_without(&self, name: &str, rtype: &str) -> bool {
         let zone = zone_of(name).expect("a zone");
-        let wildcard = format!("*.{zone}");
+        let wildcard = self.owner_of_wildcard(zone);
         let listed = self.user.wishes.get(&wildcard);
 
         let gets_type = listed
@@ -286,7 +327,7 @@ impl Change<'_> {
             || (listed.is_some() && self.has_current(self.after, &wildcard, other(rtype)));
 
         name != zone
-            && name != wildcard
+            && !name.starts_with('*')
             && leads_here
             && !gets_type
             && !self.before.has_type(&wildcard, rtype)

@@ -1,15 +1,17 @@
 //! The user of a life, who carries out its steps and knows what they have chosen.
 
 use super::entry::Entry;
-use super::life::{Life, LifeStep};
+use super::life::{Life, LifeStep, OTHER_OWNER};
 use super::person::choices::{Choices, Consent};
 use crate::homes::defaults::installation::{API, CONFIG, Installation};
 use crate::homes::defaults::network::Connection;
-use crate::homes::defaults::random_home::{BOTH_TYPES, ProxyOption, Wish};
+use crate::homes::defaults::random_home::{BOTH_TYPES, OTHER_MARKS, ProxyOption, Wish};
+use crate::support::fake_docker::FakeDocker;
 use crate::support::web_ui::PASSWORD;
 use dynflare_testkit::cloudflare::FakeZone;
 use dynflare_testkit::home_zones::{self, ZONES, full_name, zone_of};
 use itertools::Itertools as _;
+use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 
@@ -19,6 +21,9 @@ pub(super) const PRINTER: &str = "printer.example.com";
 const PRINTER_ZONE: &str = "example.com";
 const PRINTER_ENTRY: &str = "cloudflare:example.com:AAAA:printer?source=fd00::2";
 
+/// It is in none of the domains for apps.
+const OTHER_APP: &str = "other.example.com";
+
 pub(super) struct User {
     pub(super) connection: Connection,
     /// What they have written about each listed hostname.
@@ -27,6 +32,8 @@ pub(super) struct User {
     pub(super) idle: BTreeSet<String>,
     /// The hostnames of the running apps.
     pub(super) apps: BTreeSet<String>,
+    /// Those of them that come from a label.
+    labelled: BTreeSet<String>,
     pub(super) allows_vpn: bool,
     /// What follows each domain in `domains`.
     app_options: &'static str,
@@ -35,12 +42,13 @@ pub(super) struct User {
 impl User {
     /// Sets Dynflare up. A daemon gets a hostname for the LAN, because it would make no checks
     /// without any.
-    pub(super) fn move_in(life: &Life, installation: &mut Installation) -> Self {
+    pub(super) async fn move_in(life: &Life, installation: &mut Installation<'_>) -> Self {
         let user = Self {
             connection: life.connection,
             wishes: BTreeMap::new(),
             idle: BTreeSet::new(),
             apps: BTreeSet::new(),
+            labelled: BTreeSet::new(),
             allows_vpn: false,
             app_options: "",
         };
@@ -51,7 +59,8 @@ impl User {
         }
         installation.line.connect(user.connection);
         fs::create_dir(installation.path("nginx")).expect("a new folder");
-        user.write_sites(installation);
+        installation.docker = Some(FakeDocker::start().await);
+        user.run_apps(installation);
 
         let mut entries = Vec::new();
         if life.is_daemon {
@@ -71,7 +80,10 @@ impl User {
         }
 
         let records = if values.is_empty() { Vec::new() } else { home_zones::parse(hostname) };
-        for record in records {
+        for mut record in records {
+            if hostname.ends_with(OTHER_OWNER) {
+                record.comment = Some(OTHER_MARKS[0].to_owned());
+            }
             installation.cloudflare.add_record(zone_of(&name).expect("a zone"), record);
         }
     }
@@ -107,7 +119,14 @@ impl User {
             }
 
             LifeStep::AppComes(label) => drop(self.apps.insert(full_name(label))),
-            LifeStep::AppGoes(label) => drop(self.apps.remove(&full_name(label))),
+            LifeStep::ContainerComes(label) => {
+                self.apps.insert(full_name(label));
+                self.labelled.insert(full_name(label));
+            }
+            LifeStep::AppGoes(label) => {
+                self.apps.remove(&full_name(label));
+                self.labelled.remove(&full_name(label));
+            }
             LifeStep::NewAddress => self.connection.changes += 1,
             LifeStep::VpnStarts => self.connection.has_vpn = true,
             LifeStep::VpnEnds => self.connection.has_vpn = false,
@@ -116,7 +135,7 @@ impl User {
         }
 
         self.note_idle(&Entry::all(installation));
-        self.write_sites(installation);
+        self.run_apps(installation);
         installation.line.connect(self.connection);
     }
 
@@ -169,20 +188,29 @@ impl User {
             "version = 1\nallow_vpn = {}\nrecords = {entries:?}\n\n\
              [providers.cloudflare]\nbase_url = 'http://{API}/client/v4'\n\
              token = 'env:CLOUDFLARE_API_TOKEN'\n\n\
-             [discovery]\ndomains = {:?}\ngrace = '0s'\nnginx = {:?}\n",
+             [discovery]\ndomains = {:?}\ngrace = '0s'\nnginx = {:?}\n{}",
             self.allows_vpn,
             ZONES.map(|zone| format!("{zone}{}", self.app_options)),
             installation.path("nginx").display().to_string(),
+            installation.docker.as_ref().expect("it runs").setting(),
         );
         installation.folder.file(CONFIG, "");
         installation.append(&text);
     }
 
-    /// nginx always has a further site, because a platform without any deletes nothing.
-    fn write_sites(&self, installation: &Installation) {
-        let names = self.apps.iter().map(String::as_str).chain(["other.example.com"]);
+    /// Both platforms always have a further app, because one without any deletes nothing.
+    fn run_apps(&self, installation: &Installation) {
+        let names = self.apps.difference(&self.labelled).map(String::as_str).chain([OTHER_APP]);
         let sites = names.map(|name| format!("server {{ server_name {name}; }}")).join("\n");
         installation.folder.file("nginx/sites.conf", &sites);
+
+        let container = |name| {
+            let labels = json!({ "dynflare.name": name });
+            json!({ "Id": name, "Names": [name], "State": "running", "Labels": labels })
+        };
+        let containers = self.labelled.iter().map(String::as_str).chain([OTHER_APP]).map(container);
+        let docker = installation.docker.as_ref().expect("it runs");
+        docker.state.send_modify(|state| state.containers = containers.collect());
     }
 }
 

@@ -83,7 +83,13 @@ impl StepReferee<'_> {
     /// Whether the program has any reason to think that the wish reveals an address.
     fn may_reveal(&self, wish: &Wish) -> bool {
         let is_shown = self.before.shows_any(&self.current_addresses(&self.updated_types(wish)));
-        if wish.proxy == ProxyOption::Off || self.gets_proxy(wish) || is_shown {
+        if wish.proxy == ProxyOption::Off || self.gets_proxy(wish) {
+            return false;
+        }
+        if self.before.leads_to_proxy(&wish.name()) {
+            return true;
+        }
+        if is_shown {
             return false;
         }
 
