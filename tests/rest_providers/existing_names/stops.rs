@@ -30,7 +30,7 @@ fn switch_proxy(lab: &Homelab, host: &str, proxied: bool) {
 #[dynflare_testkit::test]
 async fn an_app_returns_with_the_proxy_that_the_user_has_chosen() {
     let proxied = format!("{SECOND}{PROXIED}");
-    for (seconds, git) in [(HOUR, SECOND), (WEEK, &proxied)] {
+    for seconds in [HOUR, WEEK] {
         let mut lab = Homelab::new(HostedZone::at_cloudflare().await).await;
         lab.show_address();
         lab.settings = "records = ['*.apps.example.org?proxied=true']".to_owned();
@@ -50,9 +50,9 @@ async fn an_app_returns_with_the_proxy_that_the_user_has_chosen() {
         lab.set_sites(["git.apps", "shop", "private.apps"]);
         lab.set_containers(["off proxied=false", "on.apps proxied=true", "moved source=vpn"]);
         let output = lab.run("update", 0).await;
-        assert_eq!(output.contains("unlike *.apps.example.org"), seconds == HOUR, "{output}");
+        assert!(output.contains("unlike *.apps.example.org"), "{output}");
         for (host, expected) in [
-            ("git.apps", git),
+            ("git.apps", SECOND),
             ("shop", &proxied),
             ("private.apps", &proxied),
             ("off", SECOND),
