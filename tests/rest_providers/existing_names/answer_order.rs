@@ -95,8 +95,10 @@ fn with_random_delays(api: Handler, random: Random) -> Handler {
 async fn every_order_of_answers_gives_the_same_verdict() {
     for (records, entry, expected) in [
         ("@=4+", "vpn.example.org?source=wan&proxied=false", "@=4+ photos=4 vpn=4"),
-        ("", "www.example.org?source=wan&proxied=true", "www=4+"),
-        ("@=4+ vpn=OLD4", "vpn.example.org?source=wan", "@=4+ photos=4 vpn=4"),
+        // Unlike the site, these entries name their zone.
+        ("@=4+", "cloudflare:example.org:A:vpn?source=wan&proxied=false", "@=4+ photos=4 vpn=4"),
+        ("", "cloudflare:example.org:A:www?source=wan&proxied=true", "www=4+"),
+        ("@=4+ vpn=OLD4", "cloudflare:example.org:A:vpn?source=wan", "@=4+ photos=4 vpn=4"),
         // The second domain is updated at the same time as the first.
         ("", "www.example.net?source=wan&proxied=true", "www.net=4+"),
         ("@.net=4+", "vpn.example.net?source=wan&proxied=false", "@.net=4+ photos=4 vpn.net=4"),
@@ -116,7 +118,7 @@ async fn a_slow_source_delays_no_record_that_needs_no_verdict() {
         let (held, release) = home_address().held();
         run.wan.set_answer(held);
 
-        let entries = ["www.example.org", "vpn.example.org?source=wan&proxied=false"];
+        let entries = ["www.example.org", "cloudflare:example.org:A:vpn?source=wan&proxied=false"];
         let update = tokio::spawn(run.command(&entries).run());
         wait_until("the others are written", async || run.zones() == expected).await;
 
