@@ -2,6 +2,7 @@
 //! discovery.
 
 use super::{GUIDE, HOME, Host, SERVICES_GUIDE, TOKEN, block, env_with_password, recommended};
+use crate::support::program::BINARY;
 use dynflare_testkit::requirements::{downloaded, installed};
 use std::path::Path;
 
@@ -99,6 +100,7 @@ const NEIGHBOURS: &str = r#"
     image: busybox
     labels:
       traefik.http.routers.app.rule: Host("app.example.org")
+      traefik.http.routers.app.entrypoints: traefik
       traefik.http.routers.app.middlewares: key
       traefik.http.middlewares.key.headers.customrequestheaders.X-Key: s3cret
       traefik.http.services.app.loadbalancer.server.port: "80"
@@ -118,12 +120,18 @@ async fn traefik_shows_its_routers_to_dynflare_but_no_middleware_to_a_neighbour(
     let Some(host) = Host::with_root_engine() else { return };
     let docker = &host.docker;
 
-    // The official image has the same entry point and port.
-    docker.succeed(&format!(
-        r#"mkdir traefik && cp '{}' traefik && tar -C traefik -c . | docker import \
-        --change 'ENTRYPOINT ["/traefik"]' --change 'EXPOSE 80' - traefik"#,
-        servers.join("bin/traefik").display()
-    ));
+    // The official image has the same entry point and port. This one only has the dynamic linker.
+    docker.copy_libraries(Path::new(BINARY), "traefik");
+    docker.succeed(
+        r#"tar -C traefik -c . | docker import --change 'ENTRYPOINT ["/traefik"]' \
+        --change 'EXPOSE 80' - traefik"#,
+    );
+    let mount = format!("{}:/traefik:ro", servers.join("bin/traefik").display());
+    docker.write(
+        "compose.override.yaml",
+        &format!("services:\n  traefik:\n    volumes: ['{mount}']"),
+    );
+
     let recipe = block(SERVICES_GUIDE, "api@internal");
     host.up(&format!("{recipe}{}", NEIGHBOURS.replace("YOUR_TOKEN", TOKEN)));
     host.wait_for_record("app", "11.22.33.44");
