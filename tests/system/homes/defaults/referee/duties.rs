@@ -4,7 +4,7 @@ use super::{Findings, Promise, StepReferee};
 use crate::homes::defaults::network::{HOME_ADDRESSES, VPN_ADDRESSES};
 use crate::homes::defaults::paths::SetupPath;
 use crate::homes::defaults::random_home::{ProxyOption, Wish};
-use crate::homes::defaults::zone::{has_other_owner, is_marked_other};
+use crate::homes::defaults::zone::{Snapshot, has_other_owner, is_marked_other};
 use dynflare_testkit::home_zones::value;
 use itertools::Itertools as _;
 
@@ -38,6 +38,16 @@ impl StepReferee<'_> {
         let mut types = self.updated_types(wish);
         if self.path.is_discovery() {
             types.retain(|rtype| self.must_publish_app(&name, rtype));
+        }
+
+        // A site may keep the only IP version of its wildcard, or of the wildcard's target.
+        if let Some(wildcard) = self.before.wildcard().filter(|_| wish.types.is_none()) {
+            let owner = self.before.alias_target(&wildcard.name).unwrap_or(&wildcard.name);
+            let is_shared = |rtype: &&str| self.after.has_type(owner, rtype);
+            let is_new = Snapshot(&self.original).of(&name).is_empty();
+            if is_new && types.iter().any(is_shared) {
+                types.retain(is_shared);
+            }
         }
 
         // A person's setup may decide on one of the types.
