@@ -65,3 +65,21 @@ async fn an_app_that_had_a_private_address_does_not_return_with_the_hidden_one()
     lab.run("update", 1).await;
     assert_eq!(lab.zone.visit("git"), "");
 }
+
+#[dynflare_testkit::test]
+async fn a_running_app_whose_record_is_deleted_at_the_provider_gets_it_back_as_it_was() {
+    let mut lab = Homelab::new(HostedZone::at_cloudflare().await).await;
+    lab.set_containers(["game", "photos proxied=true"]);
+    lab.show_address();
+    lab.run("update", 0).await;
+
+    lab.settings = "records = ['cloudflare:example.org:A:*?proxied=true']".to_owned();
+    lab.set_containers(["game", "photos"]);
+    lab.run("update", 0).await;
+
+    lab.zone.delete("game");
+    lab.zone.delete("photos");
+    lab.run("update", 0).await;
+    assert_eq!(lab.zone.visit("game"), FIRST);
+    assert_eq!(lab.zone.visit("photos"), format!("{FIRST}{PROXIED}"));
+}

@@ -4,6 +4,7 @@ use crate::address::{Family, has_only_local_addresses, is_local_address};
 use crate::record::AccountRrSetKey;
 use crate::saved_state::SavedState;
 use alloc::collections::BTreeSet;
+use alloc::string::String;
 use core::net::IpAddr;
 
 /// What the saved state knows about the proxy of a configured record.
@@ -62,13 +63,19 @@ impl SavedState {
         addresses
     }
 
-    /// The values of a deleted record are only saved for a day. Afterwards, they count as public.
-    fn had_public_address(&self, key: &AccountRrSetKey) -> bool {
-        let Some(published) = self.published(key) else { return false };
-        let last_values = match self.changes(key).last() {
-            Some(deletion) if published.is_empty() => &deletion.from,
+    /// The values that a record has, or had until Dynflare deleted it.
+    pub(crate) fn last_values(&self, key: &AccountRrSetKey) -> &[String] {
+        let published = self.published(key).unwrap_or_default();
+        match self.changes(key).last() {
+            Some(deletion) if published.is_empty() && deletion.to.is_empty() => &deletion.from,
             _ => published,
-        };
-        last_values.is_empty() || !has_only_local_addresses(last_values)
+        }
+    }
+
+    /// If the values of a deleted record are no longer saved, they count as public.
+    fn had_public_address(&self, key: &AccountRrSetKey) -> bool {
+        let last_values = self.last_values(key);
+        self.published(key).is_some()
+            && (last_values.is_empty() || !has_only_local_addresses(last_values))
     }
 }

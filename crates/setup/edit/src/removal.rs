@@ -63,7 +63,7 @@ pub fn remove(
     remove_entries(&mut edit, &selection.entries, kind)?;
     if kind == RemovalKind::KeepRecords && !selection.labels.is_empty() {
         let names = list_names(&selection.labels);
-        edit.note(format!("the DNS records of {names} keep their last IP address"));
+        edit.note(format!("any DNS records of {names} keep their last IP address"));
     }
     keep_shared_records(&mut edit)?;
     note_takeovers(&mut edit, &settings);

@@ -124,22 +124,23 @@ impl AppNameFacts<'_> {
             && self.state.is_adopted(&self.key_of(record))
     }
 
-    /// Whether the hostname showed a public address without the proxy until Dynflare deleted its
-    /// records. See [`SavedState::forget_deleted_records`] for how long that is known.
+    /// Whether the hostname showed a public address without the proxy until its records were
+    /// deleted, by Dynflare or at the provider. See [`SavedState::forget_deleted_records`] for how
+    /// long that is known.
     pub(super) fn was_direct_before_deletion(&self) -> bool {
         let mut deleted_values = Vec::new();
         for family in Family::BOTH {
             let key = RrSetKey { name: self.name.clone(), rtype: family.into() };
             let key = AccountRrSetKey { account: self.account.to_owned(), key };
-            let last_change = self.state.changes(&key).last();
-            let Some(deletion) = last_change.filter(|change| change.to.is_empty()) else {
+            let values = self.state.last_values(&key);
+            if values.is_empty() {
                 continue;
-            };
+            }
 
             if self.state.details(&key).is_none_or(|details| details.proxied) {
                 return false;
             }
-            deleted_values.extend(&deletion.from);
+            deleted_values.extend(values);
         }
 
         // A local address cannot be proxied, so it does not show what the user wants.
