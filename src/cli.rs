@@ -197,10 +197,7 @@ fn dispatch(command: &CliCommand, context: &CommandContext<'_>, machine: &Machin
         CliCommand::Sources => context.run_blocking(SecretsToRead::None, sources::run),
         CliCommand::Config => context.run_blocking(SecretsToRead::None, check::print_settings),
         CliCommand::Providers { id } => providers::run(id.as_deref(), &plain),
-        CliCommand::History(arguments) => context
-            .run(SecretsToRead::None, async |settings, output| {
-                history::run(arguments, settings, output).await
-            }),
+        CliCommand::History(arguments) => client::show_history(arguments, context),
         CliCommand::Kick => {
             let state_dirs = StateDirs::find(environment, &invocation.arguments);
             let config_file = config::config_path(environment, &invocation.arguments);

@@ -2,9 +2,10 @@
 
 use crate::cli::context::{CommandContext, run_until_stopped};
 use crate::cli::update::{self, RoundCommand};
-use crate::cli::{container_start, notify, run, setup};
+use crate::cli::{container_start, history, notify, run, setup};
 use dynflare_cli_common::daemon_config::DaemonConfig;
 use dynflare_cli_common::exit::Exit;
+use dynflare_cli_common::failure::print_notices;
 use dynflare_cli_common::output::Output;
 #[cfg(unix)]
 use dynflare_cli_common::privileges::daemon_user::switch_user;
@@ -81,6 +82,19 @@ pub(super) fn check_config(context: &CommandContext<'_>, plain: &Output) -> Exit
 
     StateDirs::find(environment, &invocation.arguments).show_service_hint("check", plain);
     exit
+}
+
+/// `dynflare history`. It changes no record, so it leaves out the notes that must precede a change,
+/// such as the one about another client's variables.
+pub(super) fn show_history(arguments: &history::Args, context: &CommandContext<'_>) -> Exit {
+    context.with_settings(SecretsToRead::None, &|settings, mut notices, output| {
+        notices.retain(|notice| !notice.precedes_changes);
+
+        let show = async |settings: &_, output: &_| history::run(arguments, settings, output).await;
+        let exit = context.block_confined(SandboxUse::Inspection, settings, output, &show);
+        print_notices(&notices, output);
+        exit
+    })
 }
 
 /// `dynflare status`. It also works with an invalid configuration.

@@ -101,7 +101,7 @@ impl CommandContext<'_> {
         })
     }
 
-    fn block_confined(
+    pub(super) fn block_confined(
         &self,
         usage: SandboxUse,
         settings: &Settings,

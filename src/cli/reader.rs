@@ -2,7 +2,8 @@
 
 use crate::cli::general_options::COMMAND_OPTIONS;
 use dynflare_cli_common::reader_files;
-use dynflare_config::{ConfigArguments, Environment, client_variables};
+use dynflare_config::{ConfigArguments, Environment, record_list};
+use dynflare_core::saved_state::RecordListKind;
 use dynflare_messages::shell::{CommandPrivileges, CommandReader, FileOption, ProgramNames};
 use std::ffi::OsString;
 
@@ -15,11 +16,13 @@ pub(super) fn describe(
 ) {
     let privileges = CommandPrivileges::detect(|name| environment.get(name));
     // The advice of an import is about its new file.
-    let variables =
-        if running == "import" { None } else { client_variables(environment, arguments) };
-    let replaced_client = variables.map(|variables| variables.client);
+    let hostnames = if running == "import" {
+        RecordListKind::File
+    } else {
+        record_list(environment, arguments)
+    };
 
-    CommandReader { privileges, program, replaced_client, ..for_command(running) }.make_current();
+    CommandReader { privileges, program, hostnames, ..for_command(running) }.make_current();
     reader_files::use_arguments(arguments, environment);
 }
 

@@ -6,5 +6,6 @@ mod outside_text;
 mod pasted_commands;
 mod removed_names;
 mod screens;
+mod steps;
 mod unlisted_names;
 mod user;

@@ -340,13 +340,15 @@ impl ContainerUser {
 
         (wanted != self.to_string()).then(|| {
             let note = format!("PUID and PGID have no effect, so the container runs as {self}");
-            (
-                note,
+            let hint = if self.platform == ContainerPlatform::Kubernetes {
+                "set `runAsUser` and `runAsGroup` in the pod's `securityContext`".to_owned()
+            } else {
                 format!(
                     "set `user: \"{wanted}\"` in the Compose file, or `--user {wanted}` for \
                      `docker run`"
-                ),
-            )
+                )
+            };
+            (note, hint)
         })
     }
 }

@@ -1,6 +1,6 @@
 //! The parts of which Dynflare's messages are made: a [`problem`] with its [`hint`], the [`record`]
-//! or the [`event_kind`] that it is about, and the commands that it names ([`shell`],
-//! [`container`]). [`clean`] prepares external text.
+//! or the [`event_kind`] that it is about, the [`step`] that it advises, and the commands that it
+//! names ([`shell`], [`container`]). [`clean`] prepares external text.
 //!
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
@@ -14,3 +14,4 @@ pub mod problem;
 mod quoting;
 pub mod record;
 pub mod shell;
+pub mod step;

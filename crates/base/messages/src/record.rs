@@ -1,5 +1,6 @@
 //! The record that a message is about.
 
+use crate::step::HintStep;
 use derive_more::Display;
 use dynflare_core::record::AccountRrSetKey;
 use serde::{Deserialize, Serialize};
@@ -36,10 +37,8 @@ impl From<&AccountRrSetKey> for RecordIdentity {
 /// a message if they have the same hint.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Ipv6Remedy {
-    /// Join the separate entries for A and AAAA of this name.
-    JoinEntries,
-    /// The same, if other names have such entries, too.
-    JoinEntriesOfEachName,
-    /// Change the variable with the records. Contains the step, such as "set `RECORDS=…`".
-    ChangeVariable(String),
+    /// Join the separate entries for A and AAAA, which makes IPv6 optional.
+    JoinEntries(HintStep),
+    /// Only publish IPv4, by changing the variable with the records.
+    ChangeVariable(HintStep),
 }

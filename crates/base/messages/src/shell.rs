@@ -17,14 +17,12 @@ mod code_spans;
 mod privileges;
 mod program;
 mod reader;
-mod replaced_client;
 
 pub use crate::quoting::{quote, quote_for_crontab, quote_for_unix, quote_path};
 pub use code_spans::unbroken_words;
 pub use privileges::{ADMINISTRATOR, CommandPrivileges};
 pub use program::{INSTALLED_PROGRAMS, ProgramNames, SUDO_PATH_MARKER};
 pub use reader::{CommandReader, FileOption};
-pub use replaced_client::ReplacedClient;
 use std::path::Path;
 
 /// Adapts the commands in a message to its reader. The result stays the same if this is repeated.

@@ -16,7 +16,8 @@ use dynflare_daemon::control::{ControlRequest, ask};
 use dynflare_engine::state_file;
 use dynflare_messages::problem::Problem;
 use dynflare_messages::record::RecordIdentity;
-use dynflare_messages::shell::{ADMINISTRATOR, quote};
+use dynflare_messages::shell::ADMINISTRATOR;
+use dynflare_messages::step::HintStep;
 use dynflare_net::text::suggest::nearest;
 use dynflare_report::history;
 use dynflare_report::history_event::HistoryEvent;
@@ -115,8 +116,8 @@ pub fn missing_name_hint<'r>(
             "`dynflare status` lists the full hostnames".to_owned()
         }
         None => format!(
-            "`dynflare status` lists your hostnames, and `dynflare add {}` adds this one",
-            quote(&selector.name)
+            "`dynflare status` lists your hostnames; to add this one, {}",
+            HintStep::Add(vec![selector.name.clone()]).current_words()
         ),
     }
 }

@@ -27,6 +27,7 @@ use dynflare_core::saved_state::ReleaseScope;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::container;
 use dynflare_messages::problem::Problem;
+use dynflare_messages::step::ReplacedClient;
 use dynflare_net::files::file_versions::FileVersions;
 use dynflare_net::resource::Resource;
 use dynflare_net::secret::Secret;
@@ -361,11 +362,12 @@ impl Settings {
     /// The error if no records are configured.
     pub fn no_records(&self) -> Diagnostic {
         let in_container = container::first_step(self.page_addresses_with_password()[0].port());
+        let with_leftovers = format!(
+            "replace the environment variables of the other client, or {}",
+            ReplacedClient::import_step()
+        );
         let hint = match self.config_file() {
-            None if self.has_leftover_variables => {
-                "replace the environment variables of the other client, or convert its Compose \
-                 file with `dynflare import FILE --output dynflare-config/dynflare.toml`"
-            }
+            None if self.has_leftover_variables => &with_leftovers,
             None if Installation::current().container().is_some() => &in_container,
             Some(_) if cfg!(feature = "setup") => {
                 "run `dynflare add home.example.org` with your own hostname"

@@ -652,7 +652,10 @@ fn an_aaaa_record_of_a_variable_knows_the_value_for_only_ipv4() {
 
     let entry = "cloudflare:auto:A:home.example.org?ttl=60";
     for (records, step) in [
-        ("home.example.org?ttl=60", format!("set `RECORDS={entry}`")),
+        (
+            "home.example.org?ttl=60",
+            format!("in RECORDS, write home.example.org only as `{entry}`"),
+        ),
         (
             "home.example.org?ttl=60,b.example.org",
             format!("write each hostname in RECORDS like `{entry}`"),
@@ -667,6 +670,9 @@ fn an_aaaa_record_of_a_variable_knows_the_value_for_only_ipv4() {
 
         let records = loaded.expect("a valid configuration").0.records;
         assert_eq!(records[0].ipv6_remedy, None);
-        assert_eq!(records[1].ipv6_remedy, Some(Ipv6Remedy::ChangeVariable(step)));
+        let Some(Ipv6Remedy::ChangeVariable(found)) = &records[1].ipv6_remedy else {
+            panic!("{:?}", records[1].ipv6_remedy)
+        };
+        assert_eq!(found.words(&records[1].list()), step);
     }
 }

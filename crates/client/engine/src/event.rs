@@ -22,8 +22,10 @@ pub use dynflare_core::plan::Steps;
 use dynflare_core::plan::{PlanEffect, PlanNote, PlanRefusal, RecordChange};
 use dynflare_core::record::zone::PlannedAddresses;
 use dynflare_core::record::{AccountRrSetKey, RecordAttributes, RrSetKey};
+use dynflare_core::saved_state::RecordListKind;
 use dynflare_core::saved_state::left_name::LeftName;
 use dynflare_messages::record::RecordIdentity;
+use dynflare_messages::step::{StepHostname, current_list};
 use dynflare_provider::ProviderEntry;
 use dynflare_provider::credential_source::CredentialSource;
 use std::collections::BTreeSet;
@@ -157,6 +159,20 @@ impl RecordEvent {
     /// The record, as messages and the history name it.
     pub fn identity(&self) -> RecordIdentity {
         RecordIdentity::from(&self.account_rrset_key())
+    }
+
+    /// The hostname, for a step that changes its entry.
+    pub fn step_hostname(&self) -> StepHostname {
+        StepHostname {
+            name: self.key.name.to_string(),
+            account: Some(self.account.clone()),
+            entry: self.entry.text.as_deref().map(str::to_owned),
+        }
+    }
+
+    /// The list for which such a step is worded.
+    pub fn list(&self) -> RecordListKind {
+        self.entry.list.clone().unwrap_or_else(current_list)
     }
 
     /// Whether it is an A or AAAA record.

@@ -409,7 +409,7 @@ impl<'a> ConfiguredKeys<'a> {
             written: None,
             replaced: None,
             follows: false,
-            hint: advice::for_missing_family(configured, key.key.rtype, self.settings),
+            hint: advice::for_missing_family(configured, self.settings),
             name_configured: false,
             page_advice: String::new(),
         }

@@ -14,12 +14,13 @@ use dynflare_core::plan::PlanNote;
 use dynflare_core::quorum::uplink::detour::{Detour, DetourDecision};
 use dynflare_core::quorum::{AddressRefusal, QuorumOutcome, Verdict, VoteTally};
 use dynflare_core::record::RecordType;
+use dynflare_core::saved_state::RecordListKind;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::container;
 use dynflare_messages::explanation::{Explanation, fault_cause};
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::record::Ipv6Remedy;
-use dynflare_messages::shell::quote;
+use dynflare_messages::step::{HintStep, current_list, setting_name};
 use dynflare_net::is_unanswered_lookup;
 use itertools::Itertools;
 
@@ -75,15 +76,21 @@ pub fn guard_cause(refusal: &SafetyRefusal, event: &RecordEvent) -> Explanation 
     let (cause, hint) = match refusal {
         SafetyRefusal::Address { address, why: AddressRefusal::Denied(block) } => (
             format!("{address} is in {block}, which `deny` excludes"),
-            "change `deny` if you want to publish this address".to_owned(),
+            format!("change {} if you want to publish this address", setting_name("deny")),
         ),
         SafetyRefusal::Address { address, why: AddressRefusal::Special(special) } => (
             format!("{address} cannot be the public IP address of this machine: {special}"),
-            "add its network to `allow` if you want to publish it anyway".to_owned(),
+            format!(
+                "add its network to {} if you want to publish it anyway",
+                setting_name("allow")
+            ),
         ),
         SafetyRefusal::Deletions { count, limit } => (
             format!("{} would be deleted, but the limit is {limit}", pluralize(*count, "record")),
-            "check the changes with `dynflare plan`, then raise `max_deletions`".to_owned(),
+            format!(
+                "check the changes with `dynflare plan`, then raise {}",
+                setting_name("max_deletions")
+            ),
         ),
         SafetyRefusal::Flapping { value, wait: seconds } => (
             format!("the IP address has changed back to {value}, which was replaced only recently"),
@@ -99,8 +106,9 @@ pub fn guard_cause(refusal: &SafetyRefusal, event: &RecordEvent) -> Explanation 
                 pluralize(*limit, "time")
             ),
             format!(
-                "wait {}, or raise `max_changes_per_hour`{}",
+                "wait {}, or raise {}{}",
                 format_wait(*seconds),
+                setting_name("max_changes_per_hour"),
                 to_force("update")
             ),
         ),
@@ -193,16 +201,14 @@ pub(crate) fn outdated_hint(record: &RecordEvent, family: Family) -> Hint {
 /// How to stop publishing a family. That depends on where the record is configured.
 fn hint_to_drop_family(condition: &str, record: &RecordEvent, family: Family) -> Hint {
     let other = family.other();
+    let list = record.list();
 
     if let Some(Ipv6Remedy::ChangeVariable(step)) = &record.entry.ipv6_remedy {
+        let step = step.words(&list);
         format!("{condition}, {step} to publish only {other}, and {DELETE_RECORD}").into()
-    } else if record.entry.is_in_file && record.is_address() {
-        let name = record.key.name.as_str();
-        let rtype = RecordType::from(other);
-        let step =
-            format!("run `dynflare set {} type={rtype}` to publish only {other}", quote(name));
-        let action = HintAction::set(format!("{}:{name}", record.account), "type", rtype);
-        Hint::command(format!("{condition}, {step}"), action)
+    } else if record.entry.list == Some(RecordListKind::File) && record.is_address() {
+        let step = HintStep::set(record.step_hostname(), "type", RecordType::from(other));
+        step.hint_in(format!("{condition}, {} to publish only {other}", step.words(&list)))
             .with_advice(format!("{condition}, publish only {other}"))
     } else {
         format!("{condition}, {DELETE_RECORD}").into()
@@ -213,10 +219,10 @@ fn hint_to_drop_family(condition: &str, record: &RecordEvent, family: Family) ->
 fn not_agreed_reason(record: &RecordEvent, family: Family, cleaner: &Cleaner) -> Explanation {
     // The record's own address is known, but that of the other family is also needed.
     if record.desired.is_some() {
-        let hint = format!(
-            "if the hostname should have no {family} address, configure only `{}`",
-            record.key.rtype
-        );
+        let types = RecordType::from(family.other()).as_str();
+        let step = HintStep::WriteTypes(record.account.clone(), types);
+        let hint = step
+            .hint_for(&format!("if the hostname should have no {family} address"), &record.list());
         let cause = format!(
             "an update at this provider replaces both IP addresses of the hostname, and the \
              {family} address is unknown"
@@ -258,21 +264,19 @@ fn not_agreed_reason(record: &RecordEvent, family: Family, cleaner: &Cleaner) ->
 fn with_ipv6_remedy(mut explanation: Explanation, record: &RecordEvent) -> Explanation {
     // Joining the entries does not help if IPv6 exists but does not work.
     let is_absent = record.detections.iter().all(|detection| detection.is_absent());
-    let name = record.key.name.as_str();
+    let list = record.list();
 
     let step = match &record.entry.ipv6_remedy {
         _ if record.entry.is_only_family && record.key.rtype == Family::V6.into() => {
-            "the hostname only has an AAAA record; to publish IPv4 too, give it the type `A+AAAA`"
-                .into()
+            HintStep::WriteTypes(record.account.clone(), "A+AAAA")
+                .hint_for("the hostname only has an AAAA record; to publish IPv4 too", &list)
         }
-        Some(Ipv6Remedy::JoinEntries) if is_absent => Hint::command(
-            format!("to make IPv6 optional, run `dynflare set {} type=A+AAAA`", quote(name)),
-            HintAction::set(name, "type", "A+AAAA"),
-        ),
-        Some(Ipv6Remedy::JoinEntriesOfEachName) if is_absent => {
-            "to make IPv6 optional, run `dynflare set NAME type=A+AAAA` for each hostname".into()
+        Some(Ipv6Remedy::JoinEntries(step)) if is_absent => {
+            step.hint_for("to make IPv6 optional", &list)
         }
-        Some(Ipv6Remedy::ChangeVariable(step)) => format!("to publish only IPv4, {step}").into(),
+        Some(Ipv6Remedy::ChangeVariable(step)) => {
+            format!("to publish only IPv4, {}", step.words(&list)).into()
+        }
         _ => return explanation,
     };
     explanation.hint = Some(explanation.hint.unwrap_or_default().and(step));
@@ -324,16 +328,13 @@ pub fn hold_reason(report: &DetectionReport) -> Option<Explanation> {
                 "{family} is missing, probably because the VPN on the interface `{interface}` \
                  blocks it"
             ),
-            format!(
-                "turn off the VPN; to continue without {family} instead, set `allow_vpn = true`"
-            ),
+            format!("turn off the VPN; to continue without {family} instead, {}", allow_vpn()),
         ));
     }
     let subject = report
         .address()
         .map_or_else(|| format!("the {family} network"), |address| address.to_string());
-    let hint =
-        format!("{remedy}, or set `allow_vpn = true` if visitors should connect to that address");
+    let hint = format!("{remedy}, or {} if visitors should connect to that address", allow_vpn());
     Some(explain_detour(&subject, detour, hint))
 }
 
@@ -347,8 +348,7 @@ pub fn address_warning(report: &DetectionReport) -> Option<Explanation> {
         report.detour.as_ref().filter(|finding| finding.decision == DetourDecision::Warn)
     {
         let remedy = detour_remedy(&finding.detour);
-        let hint =
-            format!("if you want to publish it, set `allow_vpn = true`; otherwise, {remedy}");
+        let hint = format!("if you want to publish it, {}; otherwise, {remedy}", allow_vpn());
         return Some(explain_detour(&subject, &finding.detour, hint));
     }
     if let Some(reason) = several_networks(report) {
@@ -369,8 +369,11 @@ pub fn address_warning(report: &DetectionReport) -> Option<Explanation> {
     let cause = format!(
         "{subject} is temporary, because the interface has no permanent one in the same prefix"
     );
-    let hint = "let the system create a permanent address, too (RFC 7217); to keep publishing \
-                temporary ones, set `temporary_ipv6 = true`";
+    let hint = format!(
+        "let the system create a permanent address, too (RFC 7217); to keep publishing temporary \
+         ones, {}",
+        HintStep::turn_on("temporary_ipv6").current_words()
+    );
     (report.temporary == Some(TemporaryAddress::WithoutPermanent) && !report.is_held())
         .then(|| Explanation::new(cause, hint))
 }
@@ -383,17 +386,26 @@ fn several_networks(report: &DetectionReport) -> Option<Explanation> {
             "`host_id` cannot follow a new prefix, because `{interface}` and the Internet \
              connection have different prefixes"
         ),
-        "add `&source=interface:NAME` to the record, with the interface of the devices' network",
+        format!(
+            "to use the interface of the devices' network, {}",
+            HintStep::ChooseInterface.current_words()
+        ),
     ))
 }
 
 fn explain_detour(subject: &str, detour: &Detour, hint: String) -> Explanation {
     match detour {
-        Detour::Vpn(interface) => Explanation::new(
-            format!("{subject} probably belongs to your VPN on the interface `{interface}`"),
-            Hint::from(hint)
-                .with_detail("to keep the VPN, define an uplink for the normal interface"),
-        ),
+        Detour::Vpn(interface) => {
+            let cause =
+                format!("{subject} probably belongs to your VPN on the interface `{interface}`");
+            let mut hint = Hint::from(hint);
+            // Only a file can define uplinks.
+            if !matches!(current_list(), RecordListKind::Variable(_)) {
+                hint =
+                    hint.with_detail("to keep the VPN, define an uplink for the normal interface");
+            }
+            Explanation::new(cause, hint)
+        }
         Detour::TransparentProxy(block) => Explanation::new(
             format!(
                 "{subject} probably belongs to a transparent proxy, because IP lookup services are \
@@ -402,6 +414,10 @@ fn explain_detour(subject: &str, detour: &Detour, hint: String) -> Explanation {
             hint,
         ),
     }
+}
+
+fn allow_vpn() -> String {
+    HintStep::turn_on("allow_vpn").current_words()
 }
 
 fn detour_remedy(detour: &Detour) -> &'static str {
@@ -452,7 +468,7 @@ fn blocked_services_hint(detection: &DetectionReport) -> Option<Hint> {
     }
     let voters = detection.opinions().first().map_or(0, |(_, operators)| operators.len());
     let setting = if (2..verdict.quorum).contains(&voters) {
-        format!("set `quorum = {voters}`")
+        HintStep::Setting("quorum", voters.to_string()).current_words()
     } else {
         "add other IP lookup services to `pool`".to_owned()
     };

@@ -6,9 +6,9 @@ use dynflare_core::saved_state::dns_state::{DnsState, DnsWarningKind};
 use dynflare_engine::event::RepeatObstacle;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::Explanation;
-use dynflare_messages::hint::{Hint, HintAction};
+use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::Problem;
-use dynflare_messages::shell::quote;
+use dynflare_messages::step::{HintStep, current_list};
 
 const CHECK_DOMAIN: &str =
     "check that the domain has not expired and uses the name servers of this provider";
@@ -56,8 +56,10 @@ fn explain_error(
     found: &str,
     expected: &str,
 ) -> Explanation {
-    let way_out =
-        format!("if public DNS should not show this record, {}", stop_comparing(record.name));
+    let way_out = format!(
+        "if public DNS should not show this record, {}",
+        stop_comparing(record.name).current_words()
+    );
     if !error.is_sent_again {
         let cause = format!("the name servers return {found}, but the provider has {expected}");
         return Explanation::new(cause, Hint::from(CHECK_DOMAIN).with_detail(way_out));
@@ -90,7 +92,9 @@ fn explain_warning(
     expected: &str,
 ) -> Explanation {
     let name = record.name;
-    let stop_comparing = stop_comparing(name);
+    let list = current_list();
+    let step = stop_comparing(name);
+    let stop_comparing = step.words(&list);
     let force = force_advice(record);
 
     // The page only gets a button where the option is the likely solution.
@@ -104,10 +108,7 @@ fn explain_warning(
                 "check that the hostname exists at the provider, and that the domain uses its name \
                  servers; {force}"
             ))
-            .and_command(
-                format!("if public DNS should not show this hostname, {stop_comparing}"),
-                HintAction::set(name, "confirm", "false"),
-            ),
+            .and(step.hint_for("if public DNS should not show this hostname", &list)),
         ),
         DnsWarningKind::OnlyIpv4Seen => Explanation::new(
             format!(
@@ -117,10 +118,7 @@ fn explain_warning(
                 "add an AAAA record at the provider, because some providers ignore IPv6 without \
                  one; {force}"
             ))
-            .and_command(
-                format!("to publish only IPv4, {}", set_command(name, "type", "A")),
-                HintAction::set(name, "type", "A"),
-            ),
+            .and(HintStep::set(name, "type", "A").hint_for("to publish only IPv4", &list)),
         ),
         DnsWarningKind::UnknownProxyAddress => Explanation::new(
             format!("the name servers return {found}, which is not a known address of the proxy"),
@@ -160,13 +158,8 @@ fn force_advice(record: DifferingRecord) -> String {
     }
 }
 
-/// The command only changes names in the configuration file, and not those in a crontab.
-fn stop_comparing(name: &str) -> String {
-    format!("{}, or add `?confirm=false` to the record", set_command(name, "confirm", "false"))
-}
-
-fn set_command(name: &str, key: &str, value: &str) -> String {
-    format!("run `dynflare set {} {key}={value}`", quote(name))
+fn stop_comparing(name: &str) -> HintStep {
+    HintStep::set(name, "confirm", false)
 }
 
 /// Why an update was not repeated, as a clause.

@@ -4,12 +4,14 @@
 //! the hostname, so that all of them share one line, which lists each hostname once.
 
 use crate::event::{AppFinding, RecordEvent, RecordOutcome};
+use crate::option_place::OptionPlace;
 use crate::record_problem::ListLength;
 use crate::words::{group, values};
 use dynflare_core::address::Family;
 use dynflare_core::saved_state::left_name::{LeftName, LeftReason};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::record::RecordIdentity;
+use dynflare_messages::step::HintStep;
 use itertools::Itertools;
 
 /// Where a hostname leads that is left alone: `alias of home.example.org, which Dynflare updates`.
@@ -74,18 +76,19 @@ pub fn hostname_text(event: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
 /// already covers an app.
 fn single_family_text(event: &RecordEvent, left: &LeftName) -> Option<String> {
     if left.reason == LeftReason::HiddenAddress {
-        let text = "no AAAA record is added, because that would reveal the IP address that \
-                    Cloudflare's proxy hides; to publish IPv6 anyway, set `proxied=false`";
-        return Some(text.to_owned());
+        return Some(format!(
+            "no AAAA record is added, because that would reveal the IP address that Cloudflare's \
+             proxy hides; to publish IPv6 anyway, {}",
+            OptionPlace::of(event).proxy_step(false)
+        ));
     }
     if event.entry.app.is_some() && left.wildcard.is_none() {
         return None;
     }
 
-    let entry = format!("`{}:auto:A+AAAA:HOSTNAME`", event.account);
     let step = match event.entry.app {
-        Some(_) => format!("add {entry} to `records`"),
-        None => format!("write the hostname as {entry}"),
+        Some(_) => format!("add `{}:auto:A+AAAA:HOSTNAME` to `records`", event.account),
+        None => HintStep::WriteTypes(event.account.clone(), "A+AAAA").words(&event.list()),
     };
     let only = left.wildcard.as_ref().map_or_else(
         || "there was only".to_owned(),

@@ -11,6 +11,7 @@ use dynflare_messages::container;
 use dynflare_messages::explanation::{Explanation, fault_cause};
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::shell::{quote, without_commands};
+use dynflare_messages::step::HintStep;
 use dynflare_net::is_unanswered_lookup;
 use dynflare_provider::credential_source::CredentialSource;
 use dynflare_provider::registry::{self, without_remark};
@@ -99,8 +100,8 @@ fn fault_hint(event: &RecordEvent, fault: &Fault) -> Option<Hint> {
 
 /// The hint for a new AAAA record that the provider refuses.
 fn ipv6_hint(event: &RecordEvent, fault: &Fault) -> Hint {
-    let name = event.key.name.as_str();
-    let command = format!("run `dynflare set {} type=A` if you do not need IPv6", quote(name));
+    let step = HintStep::set(event.step_hostname(), "type", "A");
+    let clause = format!("{} if you do not need IPv6", step.words(&event.list()));
 
     let mut advice =
         "otherwise, check the credentials, and that the provider has an AAAA record for this \
@@ -111,7 +112,7 @@ fn ipv6_hint(event: &RecordEvent, fault: &Fault) -> Hint {
     } else if let Some(hint) = &fault.hint {
         advice = format!("otherwise, {hint}");
     }
-    Hint::command(command, HintAction::set(name, "type", "A")).with_detail(advice)
+    step.hint_in(clause).with_detail(advice)
 }
 
 /// The provider's `advice` about rejected credentials, with how to replace them and where they are

@@ -7,7 +7,7 @@
 pub mod held_back;
 pub mod notes;
 
-use crate::words::{join_and, pluralize};
+use crate::words::pluralize;
 use dynflare_config::record::{complete_notation, parse_typed, with_options};
 use dynflare_config::{ClaimedNames, Origin, Settings};
 use dynflare_core::address::{Family, Prefix};
@@ -20,8 +20,8 @@ use dynflare_core::record::{Record, RecordType};
 use dynflare_core::saved_state::{PreviousNetworks, RecordListKind};
 use dynflare_engine::zone_listing::ZoneListing;
 use dynflare_messages::container;
-use dynflare_messages::hint::{Hint, HintAction};
-use dynflare_messages::shell::quote;
+use dynflare_messages::hint::Hint;
+use dynflare_messages::step::HintStep;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv6Addr};
@@ -321,11 +321,9 @@ pub(crate) fn is_from_configuration_tab(settings: &Settings) -> bool {
 
 /// Where the user adds a hostname to these settings.
 pub fn record_list(settings: &Settings) -> RecordListKind {
-    match &settings.records_origin {
-        _ if is_from_configuration_tab(settings) => RecordListKind::ConfigurationTab,
-        Origin::Variable(variable) => RecordListKind::Variable(variable.to_string()),
-        Origin::Argument(_) if !settings.has_record_list => RecordListKind::Arguments,
-        Origin::Argument(_) | Origin::Default | Origin::File { .. } => RecordListKind::File,
+    match settings.records_origin.record_list() {
+        RecordListKind::Arguments if settings.has_record_list => RecordListKind::File,
+        list => list,
     }
 }
 
@@ -344,28 +342,13 @@ pub fn adding_hint(
     list: &RecordListKind,
     settings: Option<&Settings>,
 ) -> Hint {
-    let words = entries.iter().map(|entry| quote(entry)).join(" ");
+    let step = HintStep::Add(entries.to_vec());
+    let options = settings.map_or_default(|own| own.same_options_clause(false));
+    let words = step.words_with(list, |arguments| format!("run `dynflare {arguments}`{options}"));
 
-    let hint = match list {
-        RecordListKind::Variable(variable) => {
-            Hint::from(format!("{condition}, add `{}` to {variable}", entries.join(",")))
-        }
-        RecordListKind::Arguments => {
-            Hint::from(format!("{condition}, add `{words}` to the hostnames in your command"))
-        }
-        RecordListKind::ConfigurationTab => {
-            let items = join_and(&entries.iter().map(|entry| format!("`{entry}`")).collect_vec());
-            format!("{condition}, add {items} to the hostnames on the app's Configuration tab")
-                .into()
-        }
-        RecordListKind::File => {
-            let options = settings.map_or_default(|own| own.same_options_clause(false));
-            let command = format!("{condition}, run `dynflare add {words}`{options}");
-            let pronoun = if count == 1 { "it" } else { "them" };
-            Hint::command(command, HintAction::AddName(entries.join(" ")))
-                .with_advice(format!("{condition}, add {pronoun}"))
-        }
-    };
+    let pronoun = if count == 1 { "it" } else { "them" };
+    let advice = format!("{condition}, add {pronoun}");
+    let hint = step.hint_in(format!("{condition}, {words}")).with_advice(advice);
 
     if count > entries.len() {
         return hint.and(format!("this adds the first {}", pluralize(entries.len(), "hostname")));

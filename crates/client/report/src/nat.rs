@@ -4,11 +4,12 @@
 //! The router's answer is unreliable as an address, but useful as a hint. If it reports a private
 //! or shared address, there is another address translation in front of it (RFC 1918, RFC 6598).
 
-use dynflare_config::{Origin, RecordSettings};
+use dynflare_config::RecordSettings;
 use dynflare_core::address::{Family, Prefix};
 use dynflare_core::record::RecordType;
-use dynflare_messages::hint::{Hint, HintAction};
-use dynflare_messages::shell::quote;
+use dynflare_core::saved_state::RecordListKind;
+use dynflare_messages::hint::Hint;
+use dynflare_messages::step::HintStep;
 use std::fmt;
 use std::net::{IpAddr, Ipv4Addr};
 
@@ -196,8 +197,8 @@ impl NatReport {
     }
 
     /// A suggestion, if something can be improved.
-    pub fn advice(&self) -> Option<&'static str> {
-        Some(match self.reachability {
+    pub fn advice(&self) -> Option<String> {
+        let advice = match self.reachability {
             Reachability::Public | Reachability::None => return None,
             Reachability::BehindNat => {
                 "to reach apps on this machine from outside, forward their ports on the router"
@@ -211,8 +212,8 @@ impl NatReport {
                  outer one belongs to your Internet provider, ask for a public address"
             }
             Reachability::CarrierGrade if self.has_ipv6 => {
-                "ask your Internet provider for a public IPv4 address, or use a tunnel; to publish \
-                 only IPv6 for a hostname, run `dynflare set NAME type=AAAA`"
+                let step = HintStep::set("NAME", "type", RecordType::Aaaa).current_words();
+                &format!("{CGNAT_ADVICE}; to publish only IPv6 for a hostname, {step}")
             }
             Reachability::CarrierGrade => CGNAT_ADVICE,
             Reachability::NoPublicAddress => {
@@ -226,7 +227,8 @@ impl NatReport {
             Reachability::Unknown => {
                 "check for a firewall, or whether your Internet provider supports this IP version"
             }
-        })
+        };
+        Some(advice.to_owned())
     }
 
     /// The same for a hostname with this A record. Behind CGNAT, it says how to switch that
@@ -238,19 +240,16 @@ impl NatReport {
         };
 
         let name = record.name();
-        let goal = format!("to publish only IPv6 for {name}");
-        let step = match record.location.origin() {
-            Origin::File { .. } | Origin::Default => Hint::command(
-                format!("{goal}, run `dynflare set {} type=AAAA`", quote(name.as_str())),
-                HintAction::set(name, "type", "AAAA"),
-            )
-            .with_advice(format!("you can also publish only IPv6 for {name}")),
-            Origin::Variable(_) | Origin::Argument(_) => Hint::from(format!(
-                "{goal}, write it as `{}`, and delete its A record at the provider",
-                record.with_only_type(RecordType::Aaaa)
-            )),
-        };
-        Some(Hint::from(CGNAT_ADVICE).and(step))
+        let list = record.list();
+        let step = HintStep::set(record.step_hostname(), "type", RecordType::Aaaa);
+
+        let mut clause = format!("to publish only IPv6 for {name}, {}", step.words(&list));
+        // The command offers that itself.
+        if list != RecordListKind::File {
+            clause.push_str(", and delete its A record at the provider");
+        }
+        let advice = format!("you can also publish only IPv6 for {name}");
+        Some(Hint::from(CGNAT_ADVICE).and(step.hint_in(clause).with_advice(advice)))
     }
 
     /// The result in one line, without the address family.
@@ -418,7 +417,7 @@ mod tests {
              IPv4, because the Internet provider assigned the shared address 100.64.9.2"
         );
         let advice = "ask your Internet provider for a public IPv4 address, or use a tunnel";
-        assert_eq!(report.advice(), Some(advice));
+        assert_eq!(report.advice().as_deref(), Some(advice));
         assert_eq!(report.reachability.is_reachable(), Some(false));
     }
 

@@ -1,6 +1,7 @@
 //! Where the user sets an option of a hostname, for the hints that advise one.
 
 use dynflare_engine::event::RecordEvent;
+use dynflare_messages::step::HintStep;
 
 /// Where the user decides about the proxy of a hostname.
 #[derive(Clone, Copy)]
@@ -20,6 +21,16 @@ impl OptionPlace {
             (Some(_), _) => Self::App,
             (None, Some(_)) => Self::Entry,
             (None, None) => Self::Dashboard,
+        }
+    }
+
+    /// How to decide here whether a new record gets the proxy.
+    pub(crate) fn proxy_step(self, is_on: bool) -> String {
+        match (self, is_on) {
+            (Self::Entry, _) => HintStep::ChooseProxy(is_on).current_words(),
+            (Self::App, true) => option_step_for_app("proxied"),
+            (Self::App, false) => "use `proxied=false`".to_owned(),
+            (Self::Dashboard, _) => "create the record at Cloudflare".to_owned(),
         }
     }
 }

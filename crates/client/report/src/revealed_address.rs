@@ -2,7 +2,6 @@
 //! would cut off everything but websites, so each hint names both choices.
 
 pub use crate::option_place::OptionPlace;
-use crate::option_place::option_step_for_app;
 use crate::words::TUNNEL_NEEDS_NO_ADDRESS;
 use dynflare_core::record::zone::{ProxyProtection, RevealedAddress};
 use dynflare_engine::event::{AppFinding, RecordEvent};
@@ -49,48 +48,36 @@ pub(crate) fn refusal_cause(revealed: &RevealedAddress) -> String {
 
 pub(crate) fn choices(revealed: &RevealedAddress, place: OptionPlace) -> String {
     if revealed.has_local_address {
-        return lan_choices(place);
+        return format!(
+            "the proxy does not work with this hostname's LAN address; to keep the public address \
+             hidden, only publish the LAN address, usually with the type A; to publish both, {}",
+            place.proxy_step(false)
+        );
     }
 
     match (revealed.protection, place) {
+        (_, OptionPlace::Dashboard) => {
+            let step = "create the record at Cloudflare, with or without the proxy";
+            format!("{step}, and let the router send its address again")
+        }
         // `proxied=true` would take the site out of the tunnel, too.
         (ProxyProtection::Tunnel, OptionPlace::Entry) => {
-            format!("{TUNNEL_NEEDS_NO_ADDRESS}; {DIRECT_ON_PURPOSE}")
+            format!("{TUNNEL_NEEDS_NO_ADDRESS}; {}", direct_on_purpose(place))
         }
         _ => proxy_or_direct(place),
     }
 }
 
-/// The way out for a listed hostname that is no website.
-pub(crate) const DIRECT_ON_PURPOSE: &str = "if it is direct on purpose, such as for a VPN, SSH or \
-                                            games, give it `proxied=false`, as in \
-                                            `HOSTNAME?proxied=false`";
-
 fn proxy_or_direct(place: OptionPlace) -> String {
-    match place {
-        OptionPlace::Entry => format!(
-            "if the hostname is a website, give it the option `proxied=true`; {DIRECT_ON_PURPOSE}"
-        ),
-        OptionPlace::App => format!(
-            "if the hostname is a website, {}; if it is direct on purpose, such as for a VPN, SSH \
-             or games, use `proxied=false` instead",
-            option_step_for_app("proxied")
-        ),
-        OptionPlace::Dashboard => {
-            "create the record at Cloudflare, with or without the proxy, and \
-                                   let the router send its address again"
-                .to_owned()
-        }
-    }
+    format!(
+        "if the hostname is a website, {}; {}",
+        place.proxy_step(true),
+        direct_on_purpose(place)
+    )
 }
 
-fn lan_choices(place: OptionPlace) -> String {
-    let both = match place {
-        OptionPlace::Entry | OptionPlace::App => "use `proxied=false`",
-        OptionPlace::Dashboard => "create the record at Cloudflare",
-    };
-    format!(
-        "the proxy does not work with this hostname's LAN address; to keep the public address \
-         hidden, only publish the LAN address, usually with the type A; to publish both, {both}"
-    )
+/// The way out for a hostname that is no website.
+pub(crate) fn direct_on_purpose(place: OptionPlace) -> String {
+    let step = place.proxy_step(false);
+    format!("if it is direct on purpose, such as for a VPN, SSH or games, {step}")
 }

@@ -13,13 +13,12 @@ use dynflare_core::decision::safety;
 use dynflare_core::desired::Ownership;
 use dynflare_core::plan::PlanNote;
 use dynflare_core::record::RecordAttributes;
-use dynflare_core::record::notation::split_options;
 use dynflare_core::saved_state::{PastChange, RecordWarning};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::Explanation;
-use dynflare_messages::hint::{Hint, HintAction};
+use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::Problem;
-use dynflare_messages::shell;
+use dynflare_messages::step::HintStep;
 use itertools::Itertools;
 
 /// The error or the warning about what DNS shows instead of the values of a record.
@@ -167,8 +166,6 @@ fn options_hint(event: &RecordEvent, wanted: &RecordAttributes) -> Hint {
         ("tags", tags.as_ref().map(|tags| tags.join(","))),
     ];
     let options = options.into_iter().filter_map(|(key, value)| Some((key, value?))).collect_vec();
-    let words =
-        options.iter().map(|(key, value)| format!("{key}={}", shell::quote(value))).join(" ");
     let keys = options.iter().map(|(key, _)| format!("`{key}`")).collect_vec();
     if event.provider.is_adopted() {
         let hint = format!(
@@ -185,15 +182,9 @@ fn options_hint(event: &RecordEvent, wanted: &RecordAttributes) -> Hint {
     let to_apply = |step: &str| format!("to apply the configuration, {step}");
     let apply: Hint = match (&event.entry.app, &event.entry.text) {
         (Some(_), _) => to_apply(&option_step_for_app("enforce")).into(),
-        (None, Some(text)) => {
-            let selector = format!("{}:{}", event.account, event.key.name);
-            let name = shell::quote(&selector);
-            let step = format!(
-                "run `dynflare set {name} {words}`, or write the record as `{}`",
-                with_enforce(text)
-            );
-            let action = HintAction::SetOptions { selectors: vec![selector], options };
-            Hint::command(to_apply(&step), action)
+        (None, Some(_)) => {
+            let step = HintStep::Enforce(event.step_hostname(), options);
+            step.hint_in(to_apply(&step.words(&event.list())))
         }
         (None, None) => to_apply("add the option `enforce=true`").into(),
     };
@@ -219,28 +210,9 @@ fn removal_in_form(key: &str) -> Option<&'static str> {
     }
 }
 
-/// The same record with `enforce=true`.
-fn with_enforce(text: &str) -> String {
-    let (record, query) = split_options(text);
-    let others =
-        query.split('&').filter(|option| !option.is_empty() && !option.starts_with("enforce="));
-    format!("{record}?{}", others.chain(["enforce=true"]).join("&"))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn the_record_to_copy_keeps_all_other_options() {
-        for (written, expected) in [
-            ("home.example.org", "home.example.org?enforce=true"),
-            ("home.example.org?proxied=true", "home.example.org?proxied=true&enforce=true"),
-            ("cf:example.org:A:@?enforce=false&ttl=60", "cf:example.org:A:@?ttl=60&enforce=true"),
-        ] {
-            assert_eq!(with_enforce(written), expected);
-        }
-    }
 
     #[test]
     fn a_proxy_that_was_turned_on_at_the_provider_is_first_advised_to_stay() {

@@ -1,15 +1,17 @@
 //! Formats lists, counts and durations, and the values from `dynflare_core` as sentences.
 
-use crate::revealed_address::{self, DIRECT_ON_PURPOSE, OptionPlace};
+use crate::revealed_address::{self, OptionPlace};
 use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::{ObservedValue, PlanNote, PlanRefusal, RecordChange, UnmanagedReason};
 use dynflare_core::record::RecordAttributes;
 use dynflare_core::record::zone::{ProxyProtection, is_tunnel};
+use dynflare_core::saved_state::RecordListKind;
 use dynflare_engine::event::RecordEvent;
 use dynflare_messages::clean::Cleaner;
 pub use dynflare_messages::duration::{format_rounded_duration, format_wait};
-use dynflare_messages::shell::{quote, without_commands};
+use dynflare_messages::shell::without_commands;
+use dynflare_messages::step::HintStep;
 pub use dynflare_net::text::quantity::pluralize;
 use dynflare_net::text::suggest;
 use dynflare_provider::alias_hint;
@@ -275,15 +277,13 @@ pub(crate) const TUNNEL_NEEDS_NO_ADDRESS: &str =
     "the hostname uses Cloudflare Tunnel, which needs no IP address";
 
 /// The hint for a listed hostname with this alias, if it has moved to Cloudflare Tunnel.
-pub fn tunnel_hint(name: &DomainName, alias_target: &str) -> Option<String> {
-    is_tunnel(alias_target).then(|| stop_updating_tunnel(name))
+pub fn tunnel_hint(name: &DomainName, alias_target: &str, list: &RecordListKind) -> Option<String> {
+    is_tunnel(alias_target).then(|| stop_updating_tunnel(name, list))
 }
 
-fn stop_updating_tunnel(name: &DomainName) -> String {
-    format!(
-        "{TUNNEL_NEEDS_NO_ADDRESS}; to stop updating it, run `dynflare remove {} --keep-records`",
-        quote(name.as_str())
-    )
+fn stop_updating_tunnel(name: &DomainName, list: &RecordListKind) -> String {
+    let step = HintStep::Remove(name.to_string()).words(list);
+    format!("{TUNNEL_NEEDS_NO_ADDRESS}; to stop updating it, {step}")
 }
 
 /// A suggestion for solving this.
@@ -291,7 +291,7 @@ pub fn refusal_hint(refusal: &PlanRefusal, event: &RecordEvent) -> String {
     if let PlanRefusal::Cname(alias) = refusal
         && event.is_address()
         && event.entry.app.is_none()
-        && let Some(hint) = tunnel_hint(&event.key.name, &alias.content)
+        && let Some(hint) = tunnel_hint(&event.key.name, &alias.content, &event.list())
     {
         return hint;
     }
@@ -321,7 +321,8 @@ pub fn refusal_hint(refusal: &PlanRefusal, event: &RecordEvent) -> String {
             if revealed.protection == ProxyProtection::Tunnel
                 && matches!(OptionPlace::of(event), OptionPlace::Entry) =>
         {
-            format!("{}; {DIRECT_ON_PURPOSE}", stop_updating_tunnel(&event.key.name))
+            let removal = stop_updating_tunnel(&event.key.name, &event.list());
+            format!("{removal}; {}", revealed_address::direct_on_purpose(OptionPlace::Entry))
         }
         PlanRefusal::RevealsAddress(revealed) => {
             revealed_address::choices(revealed, OptionPlace::of(event))

@@ -362,7 +362,7 @@ pub fn time_limit(settings: &Settings, usual: Duration) -> Duration {
 /// Adds to an outcome which app or argument has requested its record.
 pub fn note_requester(event: &mut RecordEvent, record: &RecordSettings) {
     event.entry.app = record.requester().map(str::to_owned);
-    event.entry.is_in_file = record.app.is_none() && record.location.file().is_some();
+    event.entry.list = record.app.is_none().then(|| record.list());
     event.entry.has_ended = record.has_ended();
     event.entry.ipv6_remedy.clone_from(&record.ipv6_remedy);
     if let RecordDefinition::Overriding(entry) = &record.definition {

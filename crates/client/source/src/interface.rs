@@ -15,6 +15,7 @@ use async_trait::async_trait;
 use dynflare_core::address::{Family, Prefix};
 use dynflare_core::fault::Fault;
 use dynflare_core::quorum::{AddressRefusal, Opinion};
+use dynflare_messages::step::HintStep;
 use dynflare_net::connection::socket_binding::InterfaceName;
 use dynflare_net::interfaces::{InterfaceAddress, NetworkLink, NetworkSnapshot};
 use itertools::Itertools;
@@ -219,8 +220,8 @@ fn no_address_fault(selection: &AddressSelection, family: Family) -> Fault {
         .join("; ");
     let fault = unavailable(format!("{link} has no {family} address to publish: {reasons}"));
     if unselected.iter().any(|(_, reason)| *reason == UnselectedReason::Temporary) {
-        return fault
-            .with_hint("to allow temporary addresses, append `?temporary=allow` to this source");
+        let step = HintStep::AddSourceOption("temporary=allow").current_words();
+        return fault.with_hint(format!("to allow temporary addresses, {step}"));
     }
     let router_hint = (family == Family::V4)
         .then(|| "behind NAT, use the router or an IP lookup service as the source".to_owned());

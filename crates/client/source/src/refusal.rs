@@ -4,6 +4,7 @@ use crate::failure::unexpected;
 use dynflare_core::address::SpecialPurposeBlock;
 use dynflare_core::fault::Fault;
 use dynflare_core::quorum::AddressRefusal;
+use dynflare_messages::step::{HintStep, setting_name};
 use std::net::IpAddr;
 
 /// The hint if services see the address of Cloudflare's VPN.
@@ -18,7 +19,7 @@ pub(super) fn allow_hint(address: IpAddr, special: SpecialPurposeBlock) -> Strin
         0 => format!("{address}/128"),
         _ => special.block.to_string(),
     };
-    format!("use `--allow {block}`, or set `allow = [\"{block}\"]` in the configuration file")
+    HintStep::Allow(block).current_words()
 }
 
 /// The failure of a source that has answered with this address.
@@ -41,7 +42,7 @@ pub(super) fn refusal_fault(address: IpAddr, refusal: AddressRefusal) -> Fault {
             format!("to publish this address anyway, {}", allow_hint(address, special))
         }
         AddressRefusal::Denied(block) => {
-            format!("to publish this address anyway, remove {block} from `deny`")
+            format!("to publish this address anyway, remove {block} from {}", setting_name("deny"))
         }
     };
     let description = format!("answered with {address}, which is not accepted: {refusal}");

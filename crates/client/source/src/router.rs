@@ -29,6 +29,7 @@ pub(super) mod fuzzing {
 }
 
 use crate::failure::{unavailable, unexpected};
+use crate::refusal::allow_hint;
 use crate::text::split_spec;
 use crate::{Engine, Source, SourceError, SourceQuestion};
 use async_trait::async_trait;
@@ -336,7 +337,7 @@ fn private_address_fault(address: Ipv4Addr, special: SpecialPurposeBlock) -> Fau
         "there is another router in front of this one (double NAT): set it to bridge mode, or \
          query it instead"
     } else {
-        "to publish this address anyway, add a prefix that contains it to `allow`"
+        &format!("to publish this address anyway, {}", allow_hint(address.into(), special))
     };
     unexpected(description).with_hint(hint)
 }

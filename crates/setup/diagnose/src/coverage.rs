@@ -10,8 +10,8 @@ use dynflare_core::record::{AccountRrSetKey, RrSetKey};
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::saved_state::left_name::LeftName;
 use dynflare_messages::clean::Cleaner;
-use dynflare_messages::hint::{Hint, HintAction};
-use dynflare_messages::shell::quote;
+use dynflare_messages::hint::Hint;
+use dynflare_messages::step::{HintStep, current_list};
 use dynflare_net::text::suggest::nearest;
 use dynflare_report::address_notes::advice::for_stranded_records;
 use dynflare_report::existing_names::left_reason;
@@ -156,10 +156,9 @@ impl AppCoverage {
 pub(crate) fn add_hint(advice: &str, entry: &str, similar_name: Option<&str>) -> Hint {
     let question = similar_name.map(|similar| format!("did you mean `{similar}`?"));
 
-    Hint::from(question.unwrap_or_default()).and(advice).and_command(
-        format!("run `dynflare add {}`", quote(entry)),
-        HintAction::AddName(entry.to_owned()),
-    )
+    Hint::from(question.unwrap_or_default())
+        .and(advice)
+        .and(HintStep::Add(vec![entry.to_owned()]).hint(&current_list()))
 }
 
 fn is_wildcard_for(candidate: &RrSetKey, key: &RrSetKey) -> bool {

@@ -12,7 +12,7 @@ use dynflare_config::{
     self as config, ConfigArguments, ConfigEditor, ConfigNotice, Diagnostic, Environment,
     Installation, MAX_CONFIG_SIZE, SecretsToRead, Settings, default_config_paths,
 };
-use dynflare_messages::shell::ReplacedClient;
+use dynflare_messages::step::ReplacedClient;
 use dynflare_net::secret::Secret;
 use dynflare_net::text::encoding::decode_text;
 use dynflare_net::text::quantity::format_size;

@@ -3,10 +3,11 @@
 use crate::lookup::{self, FoundRecords};
 use dynflare_config::{AUTOMATIC_TTL, RecordSelector, Settings};
 use dynflare_core::record::{Record, RecordType, RrSetKey};
+use dynflare_core::saved_state::RecordListKind;
 use dynflare_engine::confirm::{Confirmer, DnsQuestion, NameServers as _};
 use dynflare_messages::duration::format_rounded_duration;
-use dynflare_messages::hint::{Hint, HintAction};
-use dynflare_messages::shell::quote;
+use dynflare_messages::hint::Hint;
+use dynflare_messages::step::HintStep;
 use dynflare_provider::registry::{AttributeKind, ProviderInfo};
 use dynflare_provider::{NEW_RECORD_TTL, rest};
 use futures_util::future::join_all;
@@ -60,14 +61,17 @@ impl LongTtl {
 
     /// How the user can shorten it later.
     pub fn hint(&self) -> String {
-        format!("run `dynflare set {} ttl={}`", quote(&self.selector.label()), self.recommended)
+        self.step().words(&RecordListKind::File)
+    }
+
+    fn step(&self) -> HintStep {
+        HintStep::set(self.selector.label().as_str(), "ttl", self.recommended)
     }
 
     /// The note for a user who is not asked about it.
     pub fn note(&self) -> Hint {
-        let action = HintAction::set(self.selector.label(), "ttl", self.recommended);
         Hint::from(self.description())
-            .and_command(format!("to shorten this, {}", self.hint()), action)
+            .and(self.step().hint_for("to shorten this", &RecordListKind::File))
     }
 
     /// What it means for visitors.

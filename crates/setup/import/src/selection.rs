@@ -2,7 +2,7 @@
 
 use crate::tool::Tool;
 use crate::tree::NodeEntry;
-use dynflare_messages::shell::ReplacedClient;
+use dynflare_messages::step::ReplacedClient;
 use itertools::Itertools as _;
 
 /// The variables that select a client: one with hostnames, and one with a credential.

@@ -19,7 +19,7 @@ use crate::{
 use dynflare_config::converters::{ClientVariables, ConvertedVariables};
 use dynflare_config::origin::{ConfigInput, ConfigLocation, ConfigText};
 use dynflare_config::{ConfigNotice, Diagnostic, Environment};
-use dynflare_messages::shell::ReplacedClient;
+use dynflare_messages::step::ReplacedClient;
 use itertools::Itertools as _;
 
 /// The variables that the images of these clients read, and that have no effect in ours.
@@ -45,7 +45,7 @@ fn ambiguous(selected: &[&ClientSelection]) -> Result<ConvertedVariables, Vec<Di
         "this container has the environment variables of several clients: {}",
         selected.iter().map(describe).join(" and ")
     );
-    let hint = format!("keep those of one client, or {}", ReplacedClient::IMPORT_STEP);
+    let hint = format!("keep those of one client, or {}", ReplacedClient::import_step());
     Err(vec![Diagnostic::without_location(message).with_hint(hint)])
 }
 
@@ -156,7 +156,7 @@ impl ClientSelection {
         }
         let hint = format!(
             "to change your hostnames in the web UI or with commands, {}",
-            ReplacedClient::IMPORT_STEP
+            ReplacedClient::import_step()
         );
         ConfigNotice::new_note(message, None).with_hint(hint).before_changes()
     }
@@ -185,7 +185,7 @@ fn refuse(mut errors: Vec<Diagnostic>) -> Result<(), Vec<Diagnostic>> {
 
     let hint = format!(
         "change or delete these environment variables, or {}, and complete the result",
-        ReplacedClient::IMPORT_STEP
+        ReplacedClient::import_step()
     );
     errors.push(last.with_hint(hint));
     Err(errors)

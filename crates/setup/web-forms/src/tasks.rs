@@ -112,7 +112,8 @@ impl TaskPages {
             let title = match error {
                 EditError::Incomplete(_) => "The change is incomplete",
                 _ if page.is_submitted => NOT_CHANGED,
-                _ => "This page needs a valid configuration",
+                EditError::Invalid(_) => "This page needs a valid configuration",
+                _ => "This page is not available",
             };
             let address = if can_resume {
                 self.unsaved_forms.keep(page.frame.route, &page.form)

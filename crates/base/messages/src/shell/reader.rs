@@ -3,7 +3,8 @@
 use crate::container;
 use crate::shell::code_spans::code_spans;
 use crate::shell::program::NAME;
-use crate::shell::{CommandPrivileges, ProgramNames, ReplacedClient};
+use crate::shell::{CommandPrivileges, ProgramNames};
+use dynflare_core::saved_state::RecordListKind;
 use itertools::Itertools;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -23,9 +24,9 @@ pub struct CommandReader {
     pub config: FileOption,
     /// `--state-dir`.
     pub state_dir: FileOption,
-    /// The client whose variables they change instead of a configuration.
+    /// Where they list their hostnames.
     #[serde(default)]
-    pub replaced_client: Option<ReplacedClient>,
+    pub hostnames: RecordListKind,
 }
 
 /// An option that selects the files of a command.
@@ -63,10 +64,7 @@ impl CommandReader {
         if cfg!(windows) {
             return self.adapt_code_spans(&self.with_administrator_hints(message));
         }
-        match self.replaced_client {
-            Some(client) => self.adapt_code_spans(&client.translate(message)),
-            None => self.adapt_code_spans(message),
-        }
+        self.adapt_code_spans(message)
     }
 
     /// Tells a reader on Windows which commands need an administrator, because they lose their
@@ -231,7 +229,7 @@ mod tests {
                 program: ProgramNames::default(),
                 config: option("/c"),
                 state_dir: option("/s"),
-                replaced_client: None,
+                hostnames: RecordListKind::File,
             };
             check(&reader, written, expected);
         }

@@ -8,7 +8,7 @@ use crate::values::diagnostic::Diagnostic;
 use crate::values::origin::ConfigLocation;
 use crate::values::table::ConfigTable;
 use crate::values::value::LocatedValue;
-use dynflare_messages::shell::ReplacedClient;
+use dynflare_messages::step::ReplacedClient;
 use dynflare_provider::registry::{self, ProviderInfo};
 use std::collections::BTreeMap;
 use std::path::PathBuf;

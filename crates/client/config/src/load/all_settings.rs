@@ -121,7 +121,7 @@ impl<'a> ConfigReader<'a> {
         let examples = records.split_off(configured_count);
         let domains = self.discovery_domains(examples, general.max_deletions.value);
         let discovery = discovery.map(|discovery| DiscoverySettings { domains, ..discovery });
-        ipv6_remedies::add(&mut records, layers.replaced_client);
+        ipv6_remedies::add(&mut records);
 
         // The other client's `PROXIED`, `TTL` and `RECORD_COMMENT` only apply to new records.
         if layers.replaced_client.is_some() {

@@ -11,7 +11,10 @@ use crate::keys::layers::Layers;
 use crate::load::arguments::ConfigArguments;
 use crate::values::converters::ClientVariables;
 use crate::values::environment::Environment;
+use dynflare_core::saved_state::RecordListKind;
 use dynflare_messages::container;
+
+const RECORDS_VARIABLES: [&str; 2] = ["DYNFLARE_RECORDS", "RECORDS"];
 
 /// The variables of another client, if they are the configuration.
 pub fn client_variables(
@@ -21,14 +24,31 @@ pub fn client_variables(
     container::mark(|name| environment.get(name))?;
 
     let is_set = |name: &str| environment.get(name).is_some();
-    let has_own_hostnames = is_set("RECORDS")
-        || is_set("DYNFLARE_RECORDS")
+    let has_own_hostnames = RECORDS_VARIABLES.into_iter().any(is_set)
         || discovery::variables().any(|name| is_set(&name))
         || arguments.values().any(|(key, _)| key == "records");
     if has_own_hostnames || find(arguments.file(), environment).is_some() {
         return None;
     }
     (environment.converters?.variables)(environment)
+}
+
+/// Where the user lists the hostnames, as far as that is known without loading the settings.
+pub fn record_list(environment: &Environment, arguments: &ConfigArguments) -> RecordListKind {
+    if let Some(variables) = client_variables(environment, arguments) {
+        return RecordListKind::Variable(variables.client.hostname_variable().to_owned());
+    }
+    if let Some(name) = RECORDS_VARIABLES.into_iter().find(|name| environment.get(name).is_some()) {
+        return RecordListKind::Variable(name.to_owned());
+    }
+
+    // With a file, the arguments may only select some of its hostnames.
+    let has_file = find(arguments.file(), environment).is_some();
+    match arguments.values().any(|(key, _)| key == "records") {
+        true if container::is_home_assistant() => RecordListKind::ConfigurationTab,
+        true if !has_file => RecordListKind::Arguments,
+        _ => RecordListKind::File,
+    }
 }
 
 /// Adds these variables as the lowest layer.

@@ -4,16 +4,17 @@
 //! a variable. Only the configuration knows that.
 
 use crate::records::record::RecordSettings;
-use crate::values::origin::Origin;
 use dynflare_core::desired::record_policy::FamilyRequirement;
 use dynflare_core::record::RecordType;
 use dynflare_messages::record::Ipv6Remedy;
-use dynflare_messages::shell::ReplacedClient;
+use dynflare_messages::step::HintStep;
 use std::collections::BTreeMap;
 
 /// Sets the remedy of the AAAA records that have one.
-pub(super) fn add(records: &mut [RecordSettings], client: Option<ReplacedClient>) {
-    let found = change_of_variable(records, client).unwrap_or_else(|| joining_of_entries(records));
+pub(super) fn add(records: &mut [RecordSettings]) {
+    let Some(found) = change_of_variable(records).or_else(|| joining_of_entries(records)) else {
+        return;
+    };
     for position in found.positions {
         records[position].ipv6_remedy = Some(found.remedy.clone());
     }
@@ -25,28 +26,21 @@ struct SharedRemedy {
     positions: Vec<usize>,
 }
 
-fn change_of_variable(
-    records: &[RecordSettings],
-    client: Option<ReplacedClient>,
-) -> Option<SharedRemedy> {
+fn change_of_variable(records: &[RecordSettings]) -> Option<SharedRemedy> {
     let positions = positions_of(records, |record| {
         record.location.is_variable() && record.family_requirement != FamilyRequirement::Required
     });
     let first = &records[*positions.first()?];
-    let Origin::Variable(variable) = first.location.origin() else { return None };
 
-    let entry = first.with_only_type(RecordType::A);
-    let step = if let Some(client) = client {
-        client.type_step("A")
-    } else if records.iter().all(|record| record.text == first.text) {
-        format!("set `{variable}={entry}`")
+    let step = if records.iter().all(|record| record.text == first.text) {
+        HintStep::set(first.step_hostname(), "type", RecordType::A)
     } else {
-        format!("write each hostname in {variable} like `{entry}`")
+        HintStep::SetTypesOfEach(first.step_hostname(), "A")
     };
     Some(SharedRemedy { remedy: Ipv6Remedy::ChangeVariable(step), positions })
 }
 
-fn joining_of_entries(records: &[RecordSettings]) -> SharedRemedy {
+fn joining_of_entries(records: &[RecordSettings]) -> Option<SharedRemedy> {
     let is_in_file = |record: &&RecordSettings| record.location.file().is_some();
     let ipv4 =
         records.iter().filter(is_in_file).filter(|record| record.key().rtype == RecordType::A);
@@ -57,12 +51,14 @@ fn joining_of_entries(records: &[RecordSettings]) -> SharedRemedy {
         record.family_requirement == FamilyRequirement::Required
             && ipv4.get(&(&record.account, record.name())).is_some_and(|ipv4| ipv4.can_join(record))
     });
-    let remedy = if positions.len() == 1 {
-        Ipv6Remedy::JoinEntries
+    let first = records[*positions.first()?].step_hostname();
+
+    let step = if positions.len() == 1 {
+        HintStep::set(first, "type", "A+AAAA")
     } else {
-        Ipv6Remedy::JoinEntriesOfEachName
+        HintStep::SetTypesOfEach(first, "A+AAAA")
     };
-    SharedRemedy { remedy, positions }
+    Some(SharedRemedy { remedy: Ipv6Remedy::JoinEntries(step), positions })
 }
 
 /// The positions of the AAAA records that meet a condition.

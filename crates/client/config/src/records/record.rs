@@ -19,7 +19,9 @@ use dynflare_core::name::DomainName;
 use dynflare_core::quorum::uplink::UplinkSelection;
 use dynflare_core::record::notation::{NotationField, RecordNotation, is_full_name, split_options};
 use dynflare_core::record::{AccountRrSetKey, RecordAttributes, RecordType, RrSetKey};
+use dynflare_core::saved_state::RecordListKind;
 use dynflare_messages::record::{Ipv6Remedy, RecordIdentity};
+use dynflare_messages::step::StepHostname;
 use dynflare_source::Source;
 use itertools::Itertools;
 use std::net::IpAddr;
@@ -199,21 +201,18 @@ impl RecordSettings {
             && own.has_same_effect(&other)
     }
 
-    /// The text of this record with another type, without options.
-    pub fn notation(&self, rtype: RecordType) -> String {
-        complete_notation(&self.account, self.zone.as_ref(), &[rtype], self.name())
+    /// The hostname, for a step that changes this entry.
+    pub fn step_hostname(&self) -> StepHostname {
+        StepHostname {
+            name: self.name().to_string(),
+            account: Some(self.account.clone()).filter(|account| !account.is_empty()),
+            entry: Some(self.text.clone()),
+        }
     }
 
-    /// The same with the options that this type can have.
-    pub fn with_only_type(&self, rtype: RecordType) -> String {
-        let is_possible = |option: &&str| {
-            let needs_ipv6 = IPV6_OPTIONS.iter().any(|key| option.starts_with(key));
-            !option.is_empty() && (rtype == RecordType::Aaaa || !needs_ipv6)
-        };
-        let options = split_options(&self.text).1.split('&').filter(is_possible).join("&");
-
-        let head = self.notation(rtype);
-        if options.is_empty() { head } else { format!("{head}?{options}") }
+    /// The list in which the user has written it.
+    pub fn list(&self) -> RecordListKind {
+        self.location.origin().record_list()
     }
 
     /// Whether both do the same to a record in DNS.
@@ -258,9 +257,6 @@ const NAME_HINT: &str = "write the full hostname, such as `home.example.org`";
 
 /// The same for a wildcard.
 const WILDCARD_HINT: &str = "write the wildcard with its domain, such as `*.example.org`";
-
-/// The starts of the options that only an AAAA record can have.
-const IPV6_OPTIONS: [&str; 2] = ["host_id=", "prefix_len="];
 
 /// The types of address records. A record that is only a name has both.
 pub(crate) const ADDRESS_TYPES: [RecordType; 2] = [RecordType::A, RecordType::Aaaa];

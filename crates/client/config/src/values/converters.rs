@@ -4,7 +4,7 @@
 use crate::values::diagnostic::{ConfigNotice, Diagnostic};
 use crate::values::environment::Environment;
 use crate::values::origin::{ConfigLocation, ConfigText};
-use dynflare_messages::shell::ReplacedClient;
+use dynflare_messages::step::ReplacedClient;
 use std::ops::Range;
 use std::sync::Arc;
 

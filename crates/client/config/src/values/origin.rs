@@ -4,6 +4,8 @@
 //! variable or an argument) and the range in this text. Once a value is accepted, only its
 //! [`Origin`] is kept.
 
+use dynflare_core::saved_state::RecordListKind;
+use dynflare_messages::container;
 use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
@@ -28,6 +30,18 @@ pub enum Origin {
     /// A command-line argument, by its long name: `--panel`.
     #[strum(to_string = "{0}")]
     Argument(Arc<str>),
+}
+
+impl Origin {
+    /// The list of hostnames that has a record with this origin.
+    pub fn record_list(&self) -> RecordListKind {
+        match self {
+            Self::Default | Self::File { .. } => RecordListKind::File,
+            Self::Variable(name) => RecordListKind::Variable(name.to_string()),
+            Self::Argument(_) if container::is_home_assistant() => RecordListKind::ConfigurationTab,
+            Self::Argument(_) => RecordListKind::Arguments,
+        }
+    }
 }
 
 /// The kinds of text that contain settings.

@@ -1,16 +1,16 @@
 //! How the user has configured a record. Messages need this to advise the right change.
 
+use dynflare_core::saved_state::RecordListKind;
 use dynflare_messages::record::Ipv6Remedy;
 use std::sync::Arc;
 
 /// The entry from which a record comes.
 #[derive(Clone, Debug, Default)]
-#[expect(clippy::struct_excessive_bools, reason = "these facts are independent of each other")]
 pub struct EntryFacts {
     /// The record as the user wrote it, if known.
     pub text: Option<Arc<str>>,
-    /// Whether it is known to be in the configuration file, where `dynflare set` can change it.
-    pub is_in_file: bool,
+    /// The list in which the user has written it. `None` for an app, or if that is not known.
+    pub list: Option<RecordListKind>,
     /// The source that the record names. `None` if it has the public address.
     pub named_source: Option<String>,
     /// The app that requests the name. `None` for a configured record.

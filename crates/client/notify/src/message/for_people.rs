@@ -4,8 +4,10 @@
 use crate::context::{CheckContext, RecordContext, family_of};
 use crate::message::wording;
 use dynflare_core::address::Family;
+use dynflare_core::saved_state::RecordListKind;
 use dynflare_messages::record::RecordIdentity;
-use dynflare_messages::shell::{adapt_commands, quote};
+use dynflare_messages::shell::adapt_commands;
+use dynflare_messages::step::{HintStep, current_list};
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::left_behind;
 use dynflare_report::record_problem::{ListLength, list_records};
@@ -196,10 +198,12 @@ fn describe_restorations(restored: &News<'_>) -> String {
     } else {
         format!("set to {}", join_some(&found))
     };
-    let name = if let [name] = hostnames[..] { quote(name) } else { "NAME".to_owned() };
+    let name = if let [name] = hostnames[..] { name } else { "NAME" };
+    let list = current_list();
+    let in_web_ui = if list == RecordListKind::File { " in the web UI, or" } else { ":" };
+    let step = HintStep::set(name, "paused", true).words(&list);
     let advice = adapt_commands(&format!(
-        "To keep such an edit, first pause the hostname in the web UI, or run `dynflare set {name} \
-         paused=true`."
+        "To keep such an edit, first pause the hostname{in_web_ui} {step}."
     ));
 
     format!(

@@ -103,7 +103,8 @@ const CODES: &[Row] = &[
         "check the spelling of {record}"
     ),
     row(9003, "", FaultClass::Invalid, "this IP address cannot be proxied",
-        "set `proxied=false` for {record}, because the proxy cannot reach a private address"),
+        "turn off the proxy for {record} in your settings and in the dashboard, because it cannot \
+         reach a private address"),
     row(
         9004, "", FaultClass::Invalid, "a record of this type cannot be proxied",
         "remove `proxied` from {record}"
@@ -112,7 +113,7 @@ const CODES: &[Row] = &[
         "check the content of {record}"),
     row(9006, "", FaultClass::Invalid, "the content is not a valid IPv6 address",
         "check the content of {record}"),
-    row(9021, "", FaultClass::Invalid, "the TTL was rejected", "set `ttl` to 1 (automatic) or 60 \
+    row(9021, "", FaultClass::Invalid, "the TTL was rejected", "set the TTL to 1 (automatic) or 60 \
         to 86400 seconds"),
     row(9103, "", FaultClass::Denied, "the e-mail address and the global API key do not belong \
                                        together", USE_ONE_KIND),

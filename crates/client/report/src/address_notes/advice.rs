@@ -1,11 +1,12 @@
 //! The hints of the notes. Each says how to delete the address, and how to keep it.
 
-use crate::hostname_search::is_from_configuration_tab;
+use crate::hostname_search::{is_from_configuration_tab, record_list};
 use dynflare_config::{Origin, RecordSettings, Settings, StrandedRecord};
 use dynflare_core::desired::{OwnerMark, Ownership};
 use dynflare_core::record::RecordType;
 use dynflare_messages::container;
 use dynflare_messages::shell::{CommandReader, quote};
+use dynflare_messages::step::HintStep;
 use dynflare_provider::ProviderEntry;
 use itertools::Itertools as _;
 
@@ -67,8 +68,9 @@ pub(super) fn for_address_of_interface(owner: Option<&OwnerMark>) -> String {
     let marking = owner
         .map_or_default(|mark| format!(", and write `{mark}` into the comment of each record"));
     format!(
-        "to update all addresses of the interface, add `?all` to the source, as in \
-         `interface:eth0?all`{marking}; otherwise, delete the record at your DNS provider"
+        "to update all addresses of the interface, {}{marking}; otherwise, delete the record at \
+         your DNS provider",
+        HintStep::AddSourceOption("all").current_words()
     )
 }
 
@@ -162,15 +164,9 @@ impl RemovedRecords<'_> {
 
 /// How to keep updating the records of a hostname whose app has ended.
 pub fn for_stranded_records(records: &[StrandedRecord], settings: &Settings) -> String {
-    format!("{IF_IN_USE}, {}", add_step(&StrandedRecord::config_entries(records), settings))
-}
-
-/// The step that configures these entries. `dynflare add` cannot change a variable.
-fn add_step(entries: &[String], settings: &Settings) -> String {
-    if let Origin::Variable(variable) = &settings.records_origin {
-        return format!("add `{}` to {variable}", entries.join(","));
-    }
-    command_step(&format!("add {}", entries.iter().map(|entry| quote(entry)).join(" ")), settings)
+    let step = HintStep::Add(StrandedRecord::config_entries(records));
+    let list = record_list(settings);
+    format!("{IF_IN_USE}, {}", step.words_with(&list, |words| command_step(words, settings)))
 }
 
 /// The step for removed records. `option` decides about their values.
@@ -193,33 +189,17 @@ pub fn for_skipped_record(record: &RecordSettings, settings: &Settings) -> Strin
     let (Some(family), None) = (record.key().rtype.family(), &record.app) else {
         return format!("{DELETE}; {IGNORE}");
     };
-    let staying = RecordType::from(family.other());
-
-    let step = match settings.records_origin {
-        Origin::File { .. } | Origin::Default => set_step(record, staying, settings),
-        Origin::Variable(_) | Origin::Argument(_) => {
-            format!("write the record as `{}`", record.with_only_type(staying))
-        }
-    };
-    format!("{DELETE}; to keep it, {step}")
+    keeping_hint(record, family.other().into(), settings)
 }
 
-/// The hint for a record of this type, if the configuration only has `record` for its name.
-pub(super) fn for_missing_family(
-    record: &RecordSettings,
-    missing: RecordType,
-    settings: &Settings,
-) -> String {
-    let step = match settings.records_origin {
-        Origin::File { .. } | Origin::Default => set_step(record, record.key().rtype, settings),
-        Origin::Variable(_) | Origin::Argument(_) => {
-            format!("add the record `{}?paused=true`", record.notation(missing))
-        }
-    };
-    format!("{DELETE}; to keep it, {step}")
+/// The hint for a record of the other address type, if the configuration only has `record` for its
+/// name.
+pub(super) fn for_missing_family(record: &RecordSettings, settings: &Settings) -> String {
+    keeping_hint(record, record.key().rtype, settings)
 }
 
-fn set_step(record: &RecordSettings, staying: RecordType, settings: &Settings) -> String {
-    let name = quote(record.name().as_str());
-    command_step(&format!("set {name} type={staying} --keep-records"), settings)
+fn keeping_hint(record: &RecordSettings, staying: RecordType, settings: &Settings) -> String {
+    let step = HintStep::KeepOtherType(record.step_hostname(), staying);
+    let words = step.words_with(&record.list(), |words| command_step(words, settings));
+    format!("{DELETE}; to keep it, {words}")
 }

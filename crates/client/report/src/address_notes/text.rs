@@ -6,6 +6,7 @@ use crate::block::Block;
 use crate::human::DetailLevel;
 use crate::time_format::TimeFormatter;
 use crate::words::{join_and, join_some, pluralize};
+use dynflare_core::address::Family;
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_core::saved_state::ReplacedAddress;
 use dynflare_messages::clean::Cleaner;
@@ -51,6 +52,15 @@ impl NoteGroup<'_> {
                 let effect =
                     if first.proxied { PROXY_EFFECT } else { "some visitors are sent there" };
                 describe(name, &term, &values, effect)
+            }
+            // Dynflare updates an ordinary record as soon as it has such an address again.
+            AddressNoteKind::Skipped if first.term.is_none() => {
+                let family = if rtype == RecordType::A.as_str() { Family::V4 } else { Family::V6 };
+                format!(
+                    "{name} also has the {term} {values}, which Dynflare cannot update while it has \
+                     no {family} address; {}",
+                    other_family_effect(rtype, first.proxied)
+                )
             }
             AddressNoteKind::Skipped | AddressNoteKind::NotConfigured => {
                 describe(name, &term, &values, other_family_effect(rtype, first.proxied))

@@ -11,7 +11,7 @@ use dynflare_edit::long_ttl::{MAX_USUAL_TTL, ZONE_TTL_HINT, describe_long_ttl};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::problem::ProblemLevel;
-use dynflare_messages::shell::quote;
+use dynflare_messages::step::{HintStep, current_list};
 use dynflare_report::cause::{explain_outcome, find_dead_line, guard_cause, left_over_reason};
 use dynflare_report::dns_text::remark;
 use dynflare_report::event::{RecordEvent, RecordOutcome};
@@ -128,11 +128,8 @@ fn ttl_findings(events: &[RecordEvent]) -> impl Iterator<Item = Finding> {
             return note.hint(ZONE_TTL_HINT);
         }
 
-        let command = format!(
-            "if your provider allows a shorter TTL, run `dynflare set {} ttl=60`",
-            quote(name.as_str())
-        );
-        note.hint(Hint::command(command, HintAction::set(name, "ttl", 60)))
+        let step = HintStep::set(name.as_str(), "ttl", 60);
+        note.hint(step.hint_for("if your provider allows a shorter TTL", &current_list()))
     })
 }
 

@@ -8,7 +8,7 @@ use crate::reach::link::{LinkOutcome, LinkRelevance, LinkState};
 use crate::reach::provider::ProviderAnswer;
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_messages::hint::{Hint, HintAction};
-use dynflare_messages::shell::quote;
+use dynflare_messages::step::{HintStep, current_list};
 use dynflare_net::connection::port_probe::PortProtocol;
 use dynflare_report::words::{format_rounded_duration, join_and, tunnel_hint};
 use std::net::IpAddr;
@@ -111,7 +111,7 @@ fn judge_hidden_record(facts: &VisitorFacts) -> LinkOutcome {
 
     if let Some(alias) = facts.hidden_alias() {
         let message = format!("{name} is an alias of {}, so it has no IP address", alias.content);
-        let hint = tunnel_hint(&alias.key.name, &alias.content);
+        let hint = tunnel_hint(&alias.key.name, &alias.content, &current_list());
         return LinkOutcome::not_tested(message)
             .with_hint(hint.map_or_else(network_hint, Hint::from))
             .concerning(LinkRelevance::AllVisitors);
@@ -185,11 +185,7 @@ fn record_fix(facts: &VisitorFacts) -> Hint {
 
     match &facts.record {
         Some(record) if record.is_paused => {
-            let name = record.name();
-            Hint::command(
-                format!("run `dynflare set {} paused=false`", quote(name.as_str())),
-                HintAction::set(name, "paused", false),
-            )
+            HintStep::set(record.step_hostname(), "paused", false).hint(&record.list())
         }
         Some(_) => match &facts.provider {
             ProviderAnswer::Denied(refusal) => {
@@ -200,13 +196,12 @@ fn record_fix(facts: &VisitorFacts) -> Hint {
         },
         None => {
             let advice = format!("Dynflare does not update this {} record", facts.key.rtype);
-            let Some(name) = facts.other_family.as_ref().map(|other| other.name().as_str()) else {
+            let Some(other) = &facts.other_family else {
                 return with_add_command(&advice, facts);
             };
 
-            let command = format!("run `dynflare set {} type=A+AAAA`", quote(name));
             Hint::from(advice)
-                .and_command(command, HintAction::set(name, "type", "A+AAAA"))
+                .and(HintStep::set(other.step_hostname(), "type", "A+AAAA").hint(&other.list()))
                 .and("if you do not need it, delete it at the provider")
         }
     }
@@ -318,10 +313,7 @@ fn proxy_fix(facts: &VisitorFacts) -> Hint {
     }
 
     match &facts.app {
-        None => {
-            let command = format!("run `dynflare set {} proxied=false`", quote(name.as_str()));
-            advice.and_command(command, HintAction::set(name, "proxied", false))
-        }
+        None => advice.and(HintStep::set(name.as_str(), "proxied", false).hint(&current_list())),
         Some(AppCoverage::Running) => advice.and(
             "do that at Cloudflare, or give the app's container the labels `dynflare.name` and \
              `dynflare.proxied=false`",

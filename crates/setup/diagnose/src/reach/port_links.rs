@@ -9,8 +9,9 @@ use crate::reach::facts::{PortFacts, VisitorFacts};
 use crate::reach::link::{LinkOutcome, LinkRelevance};
 use dynflare_core::address::Family;
 use dynflare_messages::container;
-use dynflare_messages::hint::{Hint, HintAction};
+use dynflare_messages::hint::Hint;
 use dynflare_messages::shell::quote;
+use dynflare_messages::step::{HintStep, current_list};
 use dynflare_net::connection::port_probe::{PortProtocol, PortState};
 use dynflare_report::nat::Reachability;
 
@@ -267,7 +268,7 @@ fn with_home_alternative(start: &str, target: &ReachTarget, port: &PortFacts) ->
         target.name.as_str().trim_start_matches("*.")
     );
     Hint::from(format!("{start} use a second hostname at home"))
-        .and_command(format!("run `dynflare add {}`", quote(&name)), HintAction::AddName(name))
+        .and(HintStep::Add(vec![name]).hint(&current_list()))
 }
 
 /// Whether the program answers behind a router, and nothing shows that the router forwards the

@@ -12,11 +12,12 @@ use crate::{EditError, nat_warning};
 use dynflare_config::RecordSelector;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
+use dynflare_core::saved_state::RecordListKind;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::fault_cause;
-use dynflare_messages::hint::{Hint, HintAction};
+use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::Problem;
-use dynflare_messages::shell::quote;
+use dynflare_messages::step::HintStep;
 use dynflare_provider::NEW_RECORD_TTL;
 use dynflare_provider::update_url::unencrypted_warning;
 use dynflare_report::words::join_some;
@@ -86,14 +87,16 @@ fn one_type(limit: TypeLimit, hostnames: &[&NewHostname], can_add_other: bool) -
     }
 
     let scope = if hostnames.len() > 1 { format!(" for {first}") } else { String::new() };
-    // The button has no such option, so that the web UI asks before it reveals the address.
-    let option = if limit == TypeLimit::HiddenIpv6 { " proxied=false" } else { "" };
-    let command = format!(
-        "to add {}{scope}, run `dynflare set {} type=A+AAAA{option}`",
-        family.other(),
-        quote(first)
-    );
-    Some(note.and_command(command, HintAction::set(first, "type", "A+AAAA")))
+    let types = ("type", "A+AAAA".to_owned());
+    let mut options = vec![types.clone()];
+    if limit == TypeLimit::HiddenIpv6 {
+        options.push(("proxied", false.to_string()));
+    }
+    let command = HintStep::SetOptions(first.as_str().into(), options).words(&RecordListKind::File);
+
+    // The button only has the types, so that the web UI asks before it reveals the address.
+    let button = HintStep::SetOptions(first.as_str().into(), vec![types]);
+    Some(note.and(button.hint_in(format!("to add {}{scope}, {command}", family.other()))))
 }
 
 fn proxy_turned_on(label: &str) -> Hint {
@@ -101,8 +104,8 @@ fn proxy_turned_on(label: &str) -> Hint {
         "{label} uses Cloudflare's proxy, which hides your IP address, but only forwards websites \
          on the usual ports"
     );
-    let command = format!("to turn it off, run `dynflare set {} proxied=false`", quote(label));
-    Hint::from(note).and_command(command, HintAction::set(label, "proxied", "false"))
+    let step = HintStep::set(label, "proxied", false);
+    Hint::from(note).and(step.hint_for("to turn it off", &RecordListKind::File))
 }
 
 fn remaining_www(RemainingWww { name, domain, target }: &RemainingWww, cleaner: &Cleaner) -> Hint {
@@ -114,8 +117,8 @@ fn remaining_www(RemainingWww { name, domain, target }: &RemainingWww, cleaner: 
         )),
         WwwTarget::Values(values) => {
             let note = format!("{name} still points to {}", cleaner.excerpt(&join_some(values)));
-            let command = format!("{purpose}, run `dynflare add {}`", quote(name.as_str()));
-            Hint::from(note).and_command(command, HintAction::AddName(name.to_string()))
+            let step = HintStep::Add(vec![name.to_string()]);
+            Hint::from(note).and(step.hint_for(purpose, &RecordListKind::File))
         }
     }
 }

@@ -9,7 +9,7 @@ use crate::draft::ConfigDraft;
 use dynflare_cli_common::daemon_config::DaemonConfig;
 use dynflare_config::ConfigEditor;
 use dynflare_config::converters::ClientVariables;
-use dynflare_messages::shell::ReplacedClient;
+use dynflare_messages::step::ReplacedClient;
 use dynflare_provider::registry::{AccountField, FieldVisibility, ProviderInfo};
 use dynflare_report::words::join_and;
 use itertools::Itertools as _;
@@ -28,14 +28,14 @@ fn variable_of(field: &AccountField, info: &ProviderInfo) -> Option<String> {
 /// replace these variables at the next start, and their hostnames would no longer be updated.
 pub fn replaced_client_error(client: ReplacedClient) -> EditError {
     let hint = format!(
-        "change {} or the other variables in your Compose file; to use the web UI and the commands \
-         instead, {}",
+        "change {} or the container's other variables; to manage hostnames, credentials and \
+         notifications in the web UI or with commands instead, {}",
         client.hostname_variable(),
-        ReplacedClient::IMPORT_STEP
+        ReplacedClient::import_step()
     );
     EditError::failed(
         "cannot change the configuration",
-        &format!("Dynflare is configured with the environment variables of {client}"),
+        &format!("your hostnames come from the environment variables of {client}"),
         Some(&hint),
     )
 }

@@ -6,10 +6,11 @@ use crate::prepared::PreparedEdit;
 use dynflare_config::record::removes_option;
 use dynflare_core::address::check_publishable;
 use dynflare_core::record::RecordType;
+use dynflare_core::saved_state::RecordListKind;
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_messages::hint::Hint;
-use dynflare_messages::shell::quote;
+use dynflare_messages::step::HintStep;
 use itertools::Itertools as _;
 
 /// The options that are properties of the record at the provider.
@@ -47,7 +48,8 @@ fn pause_note(changes: &[EntryChange<'_>], is_for_browser: bool) -> Option<Strin
     if is_for_browser {
         return Some(note);
     }
-    Some(format!("{note}; to resume, run `dynflare set {} paused=false`", quote(first)))
+    let step = HintStep::set(first.as_str(), "paused", false).words(&RecordListKind::File);
+    Some(format!("{note}; to resume, {step}"))
 }
 
 fn removed_attribute_note(changes: &[EntryChange<'_>], key: &str) -> Option<String> {
@@ -118,7 +120,8 @@ fn explain(
             let remedy = if is_for_browser {
                 "change the IP versions of this hostname".to_owned()
             } else {
-                format!("run `dynflare set {} type={other_type}`", quote(event.key.name.as_str()))
+                HintStep::set(event.step_hostname(), "type", other_type)
+                    .words(&RecordListKind::File)
             };
             format!(
                 "the source has no {family} address, so the old one stays; to delete it, {remedy}"

@@ -5,8 +5,7 @@ use crate::doctor::gather::providers::plan_changes;
 use crate::findings::{Finding, FindingSubject};
 use dynflare_config::Settings;
 use dynflare_core::saved_state::SavedState;
-use dynflare_messages::hint::{Hint, HintAction};
-use dynflare_messages::shell::quote;
+use dynflare_messages::step::{HintStep, current_list};
 use dynflare_net::Network;
 use dynflare_report::event::RecordOutcome;
 use dynflare_report::words::{group, join_some};
@@ -40,9 +39,8 @@ pub(super) async fn check(
     for (name, addresses) in group(outdated) {
         let addresses = settings.cleaner().clean(&join_some(&addresses));
         let message = format!("{name} is paused, and still points to the old address {addresses}");
-        let command =
-            format!("to resume, run `dynflare set {} paused=false`", quote(name.as_str()));
-        let hint = Hint::command(command, HintAction::set(name, "paused", false));
+        let step = HintStep::set(name.as_str(), "paused", false);
+        let hint = step.hint_for("to resume", &current_list());
         findings.push(Finding::prominent_note(FindingSubject::Record, message).hint(hint));
     }
     findings

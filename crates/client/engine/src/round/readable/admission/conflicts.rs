@@ -14,6 +14,7 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::{ObservedValue, PlanRefusal};
 use dynflare_core::record::zone::has_proxy;
 use dynflare_core::record::{Record, RecordType};
+use dynflare_messages::step::HintStep;
 use itertools::Itertools;
 
 pub(super) fn conflict_event(
@@ -50,9 +51,9 @@ pub(super) fn undecided_fault(record: RoundRecord, family: Family) -> Fault {
     );
     let mut hint = "run `dynflare detect` to see why the address is unknown".to_owned();
     if !record.template.is_for_app() {
-        let entry = format!("{}:auto:{}:HOSTNAME", record.account, record.key().rtype);
-        hint =
-            format!("{hint}; to publish only {}, write the hostname as `{entry}`", family.other());
+        let types = RecordType::from(family.other()).as_str();
+        let step = HintStep::WriteTypes(record.account.clone(), types).current_words();
+        hint = format!("{hint}; to publish only {}, {step}", family.other());
     }
     Fault::new(FaultClass::Unexpected, cause).with_hint(hint)
 }

@@ -10,6 +10,7 @@ use dynflare_core::decision::app_names::{AppDecision, AppTreatment};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::PlanRefusal;
 use dynflare_core::saved_state::left_name::{LeftName, LeftReason};
+use dynflare_messages::step::HintStep;
 use std::collections::BTreeMap;
 
 /// The records that may be updated now. Only the admission can create this list.
@@ -148,17 +149,21 @@ fn with_proxy_hint(fault: Fault, record: RoundRecord) -> Fault {
     if fault.hint.is_some() || record.is_requested() {
         return fault;
     }
-    fault.with_hint(
+    fault.with_hint(format!(
         "without the zone's other records, Dynflare cannot tell whether this one would reveal what \
-         Cloudflare's proxy hides; try again, or give the hostname the option `proxied=true` or \
-         `proxied=false`",
-    )
+         Cloudflare's proxy hides; try again, or {}",
+        proxy_choice()
+    ))
 }
 
 fn unknown_ipv4_fault() -> Fault {
     let cause = "the IPv4 address is unknown, so Dynflare cannot tell whether this record would \
                  reveal what Cloudflare's proxy hides";
-    Fault::new(FaultClass::Unavailable, cause).with_hint(
-        "wait until IPv4 works, or give the hostname the option `proxied=true` or `proxied=false`",
-    )
+    Fault::new(FaultClass::Unavailable, cause)
+        .with_hint(format!("wait until IPv4 works, or {}", proxy_choice()))
+}
+
+fn proxy_choice() -> String {
+    let [on, off] = [true, false].map(|is_on| HintStep::ChooseProxy(is_on).current_words());
+    format!("decide about the hostname: for a website, {on}; otherwise, {off}")
 }
