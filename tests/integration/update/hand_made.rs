@@ -75,7 +75,7 @@ async fn without_ipv6_the_error_about_an_aaaa_hostname_always_names_the_way_to_i
 
     for _ in 0..2 {
         let ran = home.run(&[VPN], &[]).await.exits(3);
-        assert!(ran.stderr.contains("give it the type `A+AAAA`"), "{ran:?}");
+        assert!(ran.stderr.contains("as `cloudflare:auto:A+AAAA:HOSTNAME`"), "{ran:?}");
     }
 }
 

@@ -242,6 +242,26 @@ async fn all_addresses_of_an_interface_can_be_updated() {
 }
 
 #[dynflare_testkit::test(multi_thread)]
+async fn a_device_in_another_network_can_get_the_prefix_of_its_interface() {
+    for mut home in homes([Terminal, Records, Favonia]) {
+        let _service = echo(home.lab.listen(LabHost::INTERNET, "[2001:db8:cafe::10]:80"));
+        home.set("DYNFLARE_POOL=url:http://[2001:db8:cafe::10]/; DYNFLARE_ALLOW=2001:db8::/32");
+        home.lab.cable((LabHost::HOME, "devices"), (LabHost::ROUTER, "nas0"));
+        home.lab.ip(LabHost::ROUTER, "link set nas0 up");
+        home.lab
+            .ip(LabHost::HOME, "link set devices up\naddr add 2a00:1:2::1/64 dev devices nodad");
+        if home.reader == Favonia {
+            home.set("DOMAINS=home.example.org{hostid6=::7}; IP4_PROVIDER=none");
+        } else {
+            home.set_hostnames(&["cloudflare:example.org:AAAA:home?host_id=::7"]);
+        }
+
+        home.follow("plan", "cannot follow a new prefix", "of the devices' network, ");
+        assert_eq!(home.addresses("home"), ["2a00:1:2::7"]);
+    }
+}
+
+#[dynflare_testkit::test(multi_thread)]
 async fn the_note_about_a_hostname_that_has_left_a_variable_can_be_dismissed() {
     for mut home in homes([Records, Favonia, Oznu, Duckdns]) {
         home.run("update").exits(0);

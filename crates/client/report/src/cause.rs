@@ -462,17 +462,20 @@ fn blocked_services_hint(detection: &DetectionReport) -> Option<Hint> {
 
     let names = join_some(&failures.iter().map(|(source, _)| source.id.as_str()).collect_vec());
     if detection.is_silent() {
-        let detail =
-            format!("if your network blocks {names}, add other IP lookup services to `pool`");
+        let detail = format!("if your network blocks {names}, {}", more_services());
         return Some(Hint::from("check the Internet connection").with_detail(detail));
     }
     let voters = detection.opinions().first().map_or(0, |(_, operators)| operators.len());
     let setting = if (2..verdict.quorum).contains(&voters) {
         HintStep::Setting("quorum", voters.to_string()).current_words()
     } else {
-        "add other IP lookup services to `pool`".to_owned()
+        more_services()
     };
     Some(format!("allow {names} in your firewall or DNS filter, or {setting}").into())
+}
+
+fn more_services() -> String {
+    format!("add other IP lookup services to {}", setting_name("pool"))
 }
 
 /// Explains why a detection has no result, with its uplink.

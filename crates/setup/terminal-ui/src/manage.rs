@@ -39,6 +39,7 @@ use dynflare_install::service;
 use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::{Problem, ProblemLevel};
 use dynflare_messages::shell::{adapt_commands, quote};
+use dynflare_messages::step::HintStep;
 use dynflare_net::text::suggest::quoted_list;
 use dynflare_report::block::Block;
 use dynflare_report::words::join_some;
@@ -376,7 +377,9 @@ pub fn reminder(settings: &Settings, is_at_terminal: bool) -> Option<ConfigNotic
     let message = format!("this command updates {} only once", join_some(&names));
     let list_origin = settings.unselected.first().map(|record| record.location.origin());
     let step = match list_origin {
-        Some(config::Origin::Variable(variable)) => format!("add `{typed}` to {variable}"),
+        Some(origin @ config::Origin::Variable(_)) => {
+            HintStep::Add(vec![typed.clone()]).words(&origin.record_list())
+        }
         _ => format!("run `{command} {}`{}", quote(typed), settings.same_options_clause(false)),
     };
     let hint = format!("to keep it up to date, {step}");

@@ -46,6 +46,13 @@ const ACTIONS: &[(&str, Action)] = &[
             _ => home.set(&format!("RECORDS={}", change(&home.variables["RECORDS"]))),
         }
     }),
+    (r"add `(&source=interface:)NAME` to the record", |home, words| {
+        let change = |text: &str| text.replace("=::7", &format!("=::7{}devices", &words[1]));
+        match home.reader {
+            Reader::Terminal => home.edit_config(change),
+            _ => home.set(&format!("RECORDS={}", change(&home.variables["RECORDS"]))),
+        }
+    }),
     (r"list (the hostname|\S+) (?:only in|in both) (\w+)(?: and (IP6_DOMAINS))?", |home, words| {
         let name = words[1].replace("the hostname", "home.example.org");
         home.remove_from("DOMAINS", &name);

@@ -162,8 +162,8 @@ fn the_new_spelling_keeps_the_options_that_the_other_family_can_have() {
     let settings = in_variable("cloudflare:example.org:A+AAAA:@?ttl=60&host_id=::1&proxied=true");
     assert_eq!(
         advice::for_skipped_record(&settings.records[1], &settings),
-        "if you do not need it, delete the record at your DNS provider; to keep it, write the \
-         record as `cloudflare:example.org:A:@?ttl=60&proxied=true`"
+        "if you do not need it, delete the record at your DNS provider; to keep it, in RECORDS, \
+         write example.org only as `cloudflare:example.org:A:@?ttl=60&proxied=true`"
     );
 }
 

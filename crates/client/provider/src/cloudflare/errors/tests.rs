@@ -107,8 +107,8 @@ const SENTENCES: &[Sentence] = &[
         "check the spelling of www.example.org A"),
     (9003, "Target 192.168.1.2 is not allowed for a proxied record.",
         "this IP address cannot be proxied",
-        "set `proxied=false` for www.example.org A, because the proxy cannot reach a private \
-         address"),
+        "turn off the proxy for www.example.org A in your settings and in the dashboard, because it \
+         cannot reach a private address"),
     (9004, "This record type cannot be proxied.",
         "a record of this type cannot be proxied",
         "remove `proxied` from www.example.org A"),
@@ -120,7 +120,7 @@ const SENTENCES: &[Sentence] = &[
         "check the content of www.example.org A"),
     (9021, "Invalid TTL. Must be between 60 and 86400 seconds, or 1 for Automatic.",
         "the TTL was rejected",
-        "set `ttl` to 1 (automatic) or 60 to 86400 seconds"),
+        "set the TTL to 1 (automatic) or 60 to 86400 seconds"),
     (9103, "Unknown X-Auth-Key or X-Auth-Email",
         "the e-mail address and the global API key do not belong together",
         "set either a token alone, or a global API key and the e-mail address of its user"),
