@@ -182,7 +182,7 @@ impl Home {
         wait_until_blocking("the daemon has checked the records", || {
             assert!(daemon.is_running(), "{:?}: {}", self.variables, daemon.log());
             let status = serde_json::from_str::<Value>(&self.run("status --json").stdout);
-            status.is_ok_and(|status| status["pid"] == daemon.id() && status["round"].is_object())
+            status.is_ok_and(|report| report["status"]["round"].is_object())
         });
 
         let status = self.run("status -v").text();

@@ -25,7 +25,7 @@ const ACTIONS: &[(&str, Action)] = &[
         home.remove_from("RECORDS", &words[1]);
         home.add_to("RECORDS", &words[2]);
     }),
-    (r"give (\S+) `[^`]+` in RECORDS, as in `([^`]+)`", |home, words| {
+    (r"add `[^`]+` to the options of (\S+) in RECORDS, as in `([^`]+)`", |home, words| {
         home.remove_from("RECORDS", &words[1]);
         home.add_to("RECORDS", &words[2]);
     }),

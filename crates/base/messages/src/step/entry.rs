@@ -48,13 +48,18 @@ impl StepHostname {
         }
 
         let name = &self.name;
-        if self.entry.is_none() {
-            let words = options.iter().map(|(key, value)| format!("`{key}={value}`")).join(" and ");
-            return format!("give {name} {words} in {list}, as in `{entry}`");
+        match (&self.entry, options) {
+            // A and AAAA may have had an entry each.
+            (Some(_), [("type", _)]) => format!("in {list}, write {name} only as `{entry}`"),
+            (Some(_), _) => format!("in {list}, write {name} as `{entry}`"),
+            (None, [("type", types)]) => {
+                format!("in {list}, write {name} with the type {types}, as in `{entry}`")
+            }
+            (None, _) => {
+                let added = split_options(&entry).1;
+                format!("add `{added}` to the options of {name} in {list}, as in `{entry}`")
+            }
         }
-        // A and AAAA may have had an entry each.
-        let only = if options.iter().any(|(key, _)| *key == "type") { " only" } else { "" };
-        format!("in {list}, write {name}{only} as `{entry}`")
     }
 
     /// The entry with `enforce=true`.

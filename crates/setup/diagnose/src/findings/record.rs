@@ -11,7 +11,7 @@ use dynflare_edit::long_ttl::{MAX_USUAL_TTL, ZONE_TTL_HINT, describe_long_ttl};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::problem::ProblemLevel;
-use dynflare_messages::step::{HintStep, current_list};
+use dynflare_messages::step::HintStep;
 use dynflare_report::cause::{explain_outcome, find_dead_line, guard_cause, left_over_reason};
 use dynflare_report::dns_text::remark;
 use dynflare_report::event::{RecordEvent, RecordOutcome};
@@ -117,19 +117,20 @@ fn ttl_findings(events: &[RecordEvent]) -> impl Iterator<Item = Finding> {
         {
             // Otherwise, the name servers use a TTL that the provider does not show for the record.
             let is_option = listed_ttl == Some(ttl) || listed_ttl == Some(AUTOMATIC_TTL);
-            long_ttls.push((&event.key.name, (ttl, is_option)));
+            long_ttls.push((&event.key.name, (ttl, is_option, event)));
         }
     }
 
     group(long_ttls).into_iter().map(|(name, ttls)| {
-        let (ttl, is_option) = ttls.into_iter().max().unwrap_or_default();
+        let longest = ttls.into_iter().max_by_key(|&(ttl, is_option, _)| (ttl, is_option));
+        let (ttl, is_option, event) = longest.expect("invariant: a group is not empty");
         let note = Finding::note(Record, describe_long_ttl(name.as_str(), ttl));
         if !is_option {
             return note.hint(ZONE_TTL_HINT);
         }
 
-        let step = HintStep::set(name.as_str(), "ttl", 60);
-        note.hint(step.hint_for("if your provider allows a shorter TTL", &current_list()))
+        let step = HintStep::set(event.step_hostname(), "ttl", 60);
+        note.hint(step.hint_for("if your provider allows a shorter TTL", &event.list()))
     })
 }
 

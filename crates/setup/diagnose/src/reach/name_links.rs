@@ -6,6 +6,7 @@ use crate::reach::ReachTarget;
 use crate::reach::facts::{VisitorFacts, is_proxy};
 use crate::reach::link::{LinkOutcome, LinkRelevance, LinkState};
 use crate::reach::provider::ProviderAnswer;
+use dynflare_config::RecordSettings;
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::step::{HintStep, current_list};
@@ -313,7 +314,12 @@ fn proxy_fix(facts: &VisitorFacts) -> Hint {
     }
 
     match &facts.app {
-        None => advice.and(HintStep::set(name.as_str(), "proxied", false).hint(&current_list())),
+        None => {
+            let listed = facts.record.as_ref().or(facts.other_family.as_ref());
+            let hostname =
+                listed.map_or_else(|| name.as_str().into(), RecordSettings::step_hostname);
+            advice.and(HintStep::set(hostname, "proxied", false).hint(&current_list()))
+        }
         Some(AppCoverage::Running) => advice.and(
             "do that at Cloudflare, or give the app's container the labels `dynflare.name` and \
              `dynflare.proxied=false`",

@@ -5,11 +5,12 @@ use crate::doctor::gather::providers::plan_changes;
 use crate::findings::{Finding, FindingSubject};
 use dynflare_config::Settings;
 use dynflare_core::saved_state::SavedState;
-use dynflare_messages::step::{HintStep, current_list};
+use dynflare_messages::step::HintStep;
 use dynflare_net::Network;
 use dynflare_report::event::RecordOutcome;
 use dynflare_report::words::{group, join_some};
 use dynflare_round_setup::open_adapters::OpenAdapters;
+use std::collections::BTreeMap;
 
 /// One note for each such hostname. A provider that fails adds none.
 pub(super) async fn check(
@@ -35,12 +36,14 @@ pub(super) async fn check(
         }
     }
 
+    let entries: BTreeMap<_, _> = resumed.records.iter().map(|one| (one.name(), one)).collect();
     let mut findings = Vec::new();
     for (name, addresses) in group(outdated) {
         let addresses = settings.cleaner().clean(&join_some(&addresses));
         let message = format!("{name} is paused, and still points to the old address {addresses}");
-        let step = HintStep::set(name.as_str(), "paused", false);
-        let hint = step.hint_for("to resume", &current_list());
+        let record = entries[name];
+        let step = HintStep::set(record.step_hostname(), "paused", false);
+        let hint = step.hint_for("to resume", &record.list());
         findings.push(Finding::prominent_note(FindingSubject::Record, message).hint(hint));
     }
     findings
