@@ -264,7 +264,7 @@ async fn the_web_ui_refuses_changes_and_creates_no_file() {
     let status = submit("login", "password=correct-horse");
     assert!(!status.contains("Add a hostname"), "{status}");
 
-    let curl = ["curl", "-sS", "--noproxy", "*", "-b", &cookies, "http://127.0.0.1:9153/accounts"];
+    let curl = ["curl", "-sS", "--noproxy", "*", "-b", &cookies, "http://127.0.0.1:9153/add"];
     let form = container.lab.run_in(LabHost::HOME, &curl).text();
     assert!(form.contains("hostnames come from the environment variables"), "{form}");
     assert!(form.contains("in the web UI") && !form.contains("valid configuration"), "{form}");
