@@ -93,18 +93,15 @@ async fn the_record_of_a_type_that_is_not_listed_can_be_kept() {
         home.create(FakeRecord::new("A", HOME, IPV4));
         home.create(FakeRecord::new("AAAA", HOME, IPV6));
 
-        match home.reader {
-            Terminal | Records => {
-                home.set_hostnames(&["cloudflare:example.org:A:home"]);
-                home.follow("doctor -v", "also has the AAAA record", "to keep it, ");
+        if matches!(home.reader, Terminal | Records) {
+            home.set_hostnames(&["cloudflare:example.org:A:home"]);
+            home.follow("doctor -v", "also has the AAAA record", "to keep it, ");
+        } else {
+            if home.reader == Favonia {
+                home.set("IP6_PROVIDER=none");
             }
-            _ => {
-                if home.reader == Favonia {
-                    home.set("IP6_PROVIDER=none");
-                }
-                let shown = home.read("doctor -v");
-                assert!(shown.contains("to keep it, ignore this note"), "{shown}");
-            }
+            let shown = home.read("doctor -v");
+            assert!(shown.contains("to keep it, ignore this note"), "{shown}");
         }
         assert_eq!(home.addresses("home"), [IPV4, IPV6]);
     }

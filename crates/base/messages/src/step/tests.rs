@@ -1,3 +1,5 @@
+//! The words of steps whose details the tests with the real program do not reach.
+
 use super::*;
 
 const NAME: &str = "home.example.org";

@@ -42,13 +42,15 @@ pub fn record_list(environment: &Environment, arguments: &ConfigArguments) -> Re
         return RecordListKind::Variable(name.to_owned());
     }
 
-    // With a file, the arguments may only select some of its hostnames.
-    let has_file = find(arguments.file(), environment).is_some();
-    match arguments.values().any(|(key, _)| key == "records") {
-        true if container::is_home_assistant() => RecordListKind::ConfigurationTab,
-        true if !has_file => RecordListKind::Arguments,
-        _ => RecordListKind::File,
+    let has_arguments = arguments.values().any(|(key, _)| key == "records");
+    if has_arguments && container::is_home_assistant() {
+        return RecordListKind::ConfigurationTab;
     }
+    // With a file, the arguments may only select some of its hostnames.
+    if has_arguments && find(arguments.file(), environment).is_none() {
+        return RecordListKind::Arguments;
+    }
+    RecordListKind::File
 }
 
 /// Adds these variables as the lowest layer.
