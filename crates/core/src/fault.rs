@@ -152,6 +152,8 @@ pub struct Fault {
     pub hint: Option<String>,
     /// How long the other side asked to wait.
     pub retry_after: Option<Duration>,
+    /// Whether a proxy or a firewall has answered, so that the provider has not judged the request.
+    pub is_from_gateway: bool,
 }
 
 impl Fault {
@@ -164,6 +166,7 @@ impl Fault {
             status: None,
             hint: None,
             retry_after: None,
+            is_from_gateway: false,
         }
     }
 

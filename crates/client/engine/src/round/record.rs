@@ -127,7 +127,9 @@ impl<'a> RoundRecord<'a> {
     }
 
     pub(super) fn event(self, outcome: RecordOutcome) -> RecordEvent {
-        let is_denied = outcome.fault().is_some_and(|fault| fault.class == FaultClass::Denied);
+        let is_denied = outcome
+            .fault()
+            .is_some_and(|fault| fault.class == FaultClass::Denied && !fault.is_from_gateway);
         let credentials = self.round().credential_sources.get(&self.account);
         let rejected_credentials = credentials.filter(|_| is_denied).cloned();
         let named_source = self.named_source().map(|source| source.id.clone());

@@ -304,7 +304,10 @@ pub(super) fn unreadable(
         (500.., None) => outage_fault(effect).into(),
         (200..=299, None) => not_the_api(response, effect).into(),
         // The API's own refusals are in the envelope.
-        (403, None) => Fault { class: FaultClass::Denied, ..not_the_api(response, effect) }.into(),
+        (403, None) => {
+            let page = not_the_api(response, effect);
+            Fault { class: FaultClass::Denied, is_from_gateway: true, ..page }.into()
+        }
         (status, None) => by_status(status, effect, context),
     };
     error.with_details(status, &message, context.credential)
