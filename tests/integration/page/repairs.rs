@@ -4,6 +4,7 @@ use crate::support::configured_user::{ADDRESS, ConfiguredUser, HOME, ORG_TOKEN};
 use crate::support::visitor::{Response, Visitor};
 use crate::support::web_ui::{PASSWORD, log_in, start_web_ui, start_with_password};
 use crate::tasks::whole_name::question_id;
+use dynflare_testkit::cloudflare::ScriptedFailure;
 use dynflare_testkit::harness::wait_for;
 use dynflare_testkit::nameserver::ZONE;
 
@@ -64,4 +65,34 @@ async fn the_port_check_offers_the_repair_that_the_daemon_knows() {
 
     let result = visitor.submit(&page, "/reach", &format!("name={HOME}&port=443")).await;
     result.shows(&["DNS record: broken", "Replace the credentials"]);
+}
+
+#[dynflare_testkit::test]
+async fn the_port_field_only_takes_a_port() {
+    let home = ConfiguredUser::new().await;
+    let (_daemon, mut visitor) = start_with_password(&home).await;
+    let page = log_in(&mut visitor).await;
+
+    for port in ["//other.example.net:443", "https://other.example.net", "1://other.example.net:1"]
+    {
+        let result = visitor.submit(&page, "/reach", &format!("name={HOME}&port={port}")).await;
+        result.shows(&["Expected a port from 1 to 65535"]);
+    }
+}
+
+#[dynflare_testkit::test]
+async fn a_block_page_is_no_reason_to_replace_the_credentials() {
+    let home = ConfiguredUser::new().await;
+    home.lab.cloudflare.fail_all(Some(ScriptedFailure::html(403, "<html>Access denied</html>")));
+    (0..5).for_each(|source| home.lab.say(source, "203.0.113.8"));
+    let (_daemon, mut visitor) = start_with_password(&home).await;
+    let page = log_in(&mut visitor).await;
+
+    // A later check waits after the refusal, and only repeats its cause.
+    let first = wait_for_page(&visitor, "does not come from the API").await;
+    let later = visitor.submit(&page, "/check", "").await;
+    for status in [first, later] {
+        status.shows(&["look for a proxy or login page"]);
+        assert!(!status.body.contains("Replace the credentials"), "{}", status.body);
+    }
 }

@@ -145,7 +145,10 @@ fn names_a_port_that_is_closed_from_outside_or_from_inside() {
 
     site.publish("lan.home", &[HOME]);
     let result = site.doctor("A:lan.home?source=interface:lan0", "lan.home.example.org:8000");
-    result.reports(0, ["no problems found; not tested: CGNAT, From the Internet", NO_IPV6]);
+    result.reports(
+        0,
+        ["no problems found; not tested: Public IP address, From the Internet", NO_IPV6],
+    );
 }
 
 #[test]
@@ -238,7 +241,7 @@ fn does_not_blame_the_connection_if_the_port_answers_at_the_public_address() {
     let _silent = site.lab.udp(LabHost::HOME, "0.0.0.0:51820");
     site.add_nat_loopback(51820, HOME);
     let result = site.doctor("A:home", "home.example.org:51820/udp");
-    result.reports(0, ["not tested: CGNAT", NO_IPV6]).hints("forward the port on both");
+    result.reports(0, ["not tested: Public IP address", NO_IPV6]).hints("forward the port on both");
 
     // The user's server shows that only the inner router forwards the port.
     site.has_key = true;

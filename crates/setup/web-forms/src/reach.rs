@@ -51,10 +51,7 @@ pub(super) async fn answer(
         div.card.panel { (form(page, page.form.text("name"))) }
         p { a href=(name_address(&record.account, name)) { "Back to " (text(name)) } }
     };
-    let target = match ReachTarget::parse(&format!(
-        "{name}:{}",
-        page.form.text("port").trim().trim_start_matches(':')
-    )) {
+    let target = match ReachTarget::at_port(record.name(), page.form.text("port").trim()) {
         Ok(target) if page.is_submitted => target,
         Ok(_) => return Ok(page.respond_with_boxes(&title, &[], &form)),
         Err(reason) => {

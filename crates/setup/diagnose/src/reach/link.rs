@@ -30,7 +30,7 @@ impl VisitorLink {
             Self::Record => "DNS record",
             Self::Resolver => "DNS lookup",
             Self::Proxy => "Proxy",
-            Self::Connection => "CGNAT",
+            Self::Connection => "Public IP address",
             Self::Listener => "Your app",
             Self::Outside => "From the Internet",
             Self::Inside => "From your network",

@@ -43,6 +43,12 @@ impl ReachTarget {
         }
     }
 
+    /// The service of a hostname at `PORT`, `PORT/tcp` or `PORT/udp`. The error is a clause.
+    pub fn at_port(name: &DomainName, text: &str) -> Result<Self, String> {
+        let (port, protocol) = text.split_once('/').unwrap_or((text, "tcp"));
+        Self::from_parts(name.as_str(), port, protocol)
+    }
+
     /// `address` is `NAME:PORT`. It may lack the port unless `default_port` is empty.
     fn from_parts(address: &str, default_port: &str, protocol: &str) -> Result<Self, String> {
         let (host, port) = address.rsplit_once(':').unwrap_or((address, default_port));
@@ -107,6 +113,23 @@ mod tests {
         ] {
             assert!(ReachTarget::is_meant(text), "{text}");
             assert!(ReachTarget::parse(text).expect_err(text).contains(expected), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_port_cannot_name_another_host() {
+        let name = DomainName::parse("home.example.org").expect("a name");
+        for (text, expected) in [
+            ("443", Some("TCP port 443")),
+            ("51820/udp", Some("UDP port 51820")),
+            ("https://other.example.net", None),
+            ("//other.example.net:443", None),
+            ("1/tcp://other.example.net:443", None),
+            ("other.example.net:443", None),
+        ] {
+            let target = ReachTarget::at_port(&name, text).ok();
+            assert_eq!(target.as_ref().map(ReachTarget::port_text).as_deref(), expected, "{text}");
+            assert!(target.is_none_or(|target| target.name == name));
         }
     }
 
