@@ -1,6 +1,8 @@
 //! The web UI and its forms, over HTTP.
 
 #[cfg(target_os = "linux")]
+mod drafts;
+#[cfg(target_os = "linux")]
 mod forms;
 #[cfg(unix)]
 mod login;

@@ -8,6 +8,8 @@ pub(crate) mod custom_provider;
 pub(crate) mod daemon;
 pub(crate) mod debug_output;
 pub(crate) mod detection;
+#[cfg(unix)]
+pub(crate) mod detours;
 pub(crate) mod discovery;
 pub(crate) mod dns_source;
 pub(crate) mod doctor_report;
@@ -39,4 +41,5 @@ pub(crate) mod tsig_key_file;
 pub(crate) mod tunnel_source;
 pub(crate) mod update_requests;
 pub(crate) mod visitor;
+pub(crate) mod web_page;
 pub(crate) mod web_ui;

@@ -46,9 +46,8 @@ impl Response {
     /// The ticked checkbox that stands for the secret of this field, as a browser sends it.
     #[track_caller]
     pub(crate) fn kept_secret(&self, field: &str) -> String {
-        let start = format!("name=\"kept.{field}\" value=\"");
-        let (_, rest) = self.body.split_once(&start).expect(&self.body);
-        format!("kept.{field}={}", rest.split('"').next().unwrap_or_default())
+        self.shows(&[&format!("name=\"kept.{field}\" value=\"true\" checked")]);
+        format!("kept.{field}=true")
     }
 
     pub(crate) fn form_token(&self) -> &str {

@@ -6,6 +6,8 @@ mod appearance;
 #[cfg(unix)]
 mod daemon_status;
 #[cfg(target_os = "linux")]
+mod detours;
+#[cfg(target_os = "linux")]
 mod failures;
 mod fixture;
 #[cfg(target_os = "linux")]

@@ -166,7 +166,7 @@ async fn results_and_errors_use_the_words_of_the_form() {
 }
 
 #[dynflare_testkit::test]
-async fn a_rejected_token_is_only_used_again_on_request_and_its_field_does_not_hide_the_error() {
+async fn a_rejected_token_is_kept_and_its_field_does_not_hide_the_error() {
     let home = ConfiguredUser::new().await;
     let (_daemon, mut visitor) = start_with_password(&home).await;
     let page = log_in(&mut visitor).await;
@@ -176,10 +176,10 @@ async fn a_rejected_token_is_only_used_again_on_request_and_its_field_does_not_h
     let add = "names=a.example.net&provider=cloudflare&has_credentials=true&token";
     for (path, answers) in [("/add", add), ("/credentials", "account=cloudflare&0.token")] {
         let refusal = visitor.submit(&page, path, &format!("{answers}={token}")).await;
-        refusal.shows(&["Copy them again", "name=\"kept."]);
+        refusal.shows(&["Copy them again", "value=\"true\" checked><span>If I leave this empty"]);
 
         let main = refusal.body.split("<main").nth(1).expect("a page");
-        assert!(!main.contains(" checked>") && !main.contains(" autofocus"), "{main}");
+        assert!(!main.contains(" autofocus"), "{main}");
     }
 }
 

@@ -38,12 +38,8 @@ async fn notifications_are_tested_before_the_configuration_is_saved() {
     let answers = format!("notify=ntfy&ntfy.topic=secret-topic&ntfy.base_url={}", ntfy.base());
     let refused = setup.visitor.submit(&form, "/save", &answers).await;
     refused.shows(&["Cannot notify ntfy"]);
-    assert_eq!(
-        refused.body.matches("secret-topic").count(),
-        1,
-        "only its field keeps it: {}",
-        refused.body
-    );
+    assert!(!refused.body.contains("secret-topic"), "{}", refused.body);
+    let answers = answers.replace("ntfy.topic=secret-topic", &refused.kept_secret("ntfy.topic"));
     assert!(!lab.folder.path().join("new").exists());
     setup.visitor.submit(&form, "/save", &answers).await.shows(&["Dynflare is set up"]);
     setup.process.finish().await.exits(0);

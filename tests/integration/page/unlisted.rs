@@ -148,3 +148,23 @@ async fn a_file_without_hostnames_is_no_reason_to_remove_the_variable() {
     let status = home.run(&["status"]).await.text();
     assert!(status.contains(HOME) && !status.contains("RECORDS"), "{status}");
 }
+
+#[dynflare_testkit::test]
+async fn the_forecast_names_the_hostnames_that_follow_after_the_first_day() {
+    let home = ConfiguredUser::new().await;
+    home.lab.cloudflare.add_record("example.org", FakeRecord::new("A", "nas.example.org", ADDRESS));
+
+    // The only listed hostname is outdated at the start.
+    home.edit(HOME, "www.example.org");
+    fs::remove_dir_all(home.path("state")).expect("the state directory");
+    home.run(&["update"]).await.exits(0);
+    let (_daemon, mut visitor) = start_with_password(&home).await;
+    log_in(&mut visitor).await;
+
+    let page = visitor.get("/unlisted").await;
+    page.shows(&["These would follow after the first day"]);
+    let waiting =
+        page.body.split("<ul id=\"waiting\">").nth(1).and_then(|rest| rest.split("</ul>").next());
+    assert!(waiting.is_some_and(|list| list.contains("nas.example.org")), "{}", page.body);
+    assert!(!page.body.contains("would not follow"), "{}", page.body);
+}

@@ -109,7 +109,11 @@ impl Walk {
     /// Logs in, or follows a link, until the page has a form of the task.
     async fn find_form(&mut self, mut page: Response, buttons: &[&str]) -> HtmlForm {
         for _ in 0..3 {
-            let mut forms = buttons.iter().map(|text| HtmlForm::with_button(&page.body, text));
+            // A task that has started with a button gets a page with only this one.
+            let is_task = page.body.contains(">Cancel</button>");
+            let retry = is_task.then_some(&"Try again");
+            let mut forms =
+                buttons.iter().chain(retry).map(|text| HtmlForm::with_button(&page.body, text));
             if let Some(form) = forms.find_map(|form| form) {
                 return form;
             }

@@ -39,6 +39,7 @@ use crate::summary::TaskSummary;
 use crate::{EditError, write_test};
 use account_search::AccountSearch;
 pub use addition::Addition;
+pub(crate) use apply::leave_out;
 use decision::{AddDecision, decide};
 use dynflare_config::Settings;
 use dynflare_core::name::DomainName;
@@ -201,7 +202,7 @@ async fn examine(
         before,
     };
     addition.facts = Box::pin(sources.gather(nat_check)).await?.into();
-    edit.note_all(notes::incomplete_search(&addition.facts.further_zones, &settings.cleaner()));
+    notes::add_incomplete_search(&addition.facts.further_zones, &settings.cleaner(), edit);
 
     let decision = decide(&addition.facts, options.audience, None).map_err(EditError::from)?;
 

@@ -3,14 +3,17 @@
 //!
 //! A person can tell, however. They are asked whenever a task would write the first direct record
 //! with an address of this connection, and a listed hostname or a zone that the task has read has a
-//! proxied A or AAAA record.
+//! proxied A or AAAA record. As in a round, only a direct hostname at Cloudflare shows the address.
+//! One at Duck DNS does not, because nobody can tell that it belongs to the proxied sites.
 
+use crate::draft::ConfigDraft;
 use dynflare_config::Settings;
 use dynflare_core::address::{is_local_address, parse_addresses};
 use dynflare_core::record::Record;
 use dynflare_core::record::zone::ZoneView;
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
+use dynflare_provider::registry::AttributeKind;
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
@@ -44,8 +47,14 @@ impl AddressVisibility {
     }
 
     /// Adds what the configuration and the saved state say about the listed hostnames.
-    pub(crate) fn add_listed(&mut self, settings: &Settings, state: &SavedState) {
-        for record in settings.all_records().filter(|record| record.key().rtype.is_address()) {
+    pub(crate) fn add_listed(
+        &mut self,
+        settings: &Settings,
+        state: &SavedState,
+        draft: &ConfigDraft,
+    ) {
+        let addresses = settings.all_records().filter(|record| record.key().rtype.is_address());
+        for record in addresses.filter(|record| offers_proxy(draft, &record.account)) {
             let key = record.account_rrset_key();
             let details = state.details(&key);
             let published = parse_addresses(state.published(&key).unwrap_or_default());
@@ -67,8 +76,13 @@ impl AddressVisibility {
 
     /// Adds the planned records that are proxied, that are direct already, or that the user has
     /// chosen to be direct.
-    pub(crate) fn add_planned<'e>(&mut self, events: impl IntoIterator<Item = &'e RecordEvent>) {
-        for event in events.into_iter().filter(|event| event.is_address()) {
+    pub(crate) fn add_planned<'e>(
+        &mut self,
+        events: impl IntoIterator<Item = &'e RecordEvent>,
+        draft: &ConfigDraft,
+    ) {
+        let addresses = events.into_iter().filter(|event| event.is_address());
+        for event in addresses.filter(|event| offers_proxy(draft, &event.account)) {
             let planned = event.planned_addresses();
             let is_proxied = planned.proxy.unwrap_or_else(|| event.is_proxied() == Some(true));
 
@@ -87,6 +101,11 @@ impl AddressVisibility {
             && !self.has_direct_hostname
             && !public.any(|address| self.shown.contains(address))
     }
+}
+
+/// Whether the provider of an account has the proxy.
+pub(crate) fn offers_proxy(draft: &ConfigDraft, account: &str) -> bool {
+    draft.provider_of(account).is_some_and(|info| info.supports(AttributeKind::Proxied))
 }
 
 /// Whether a record has its addresses already, even if its options change.

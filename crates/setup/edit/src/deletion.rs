@@ -13,6 +13,7 @@ use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::RecordEvent;
 use dynflare_engine::round::RoundMode;
 use dynflare_engine::state::StateHandle;
+use dynflare_messages::clean::Cleaner;
 use dynflare_provider::{AccountPlan, Adapter, RecordRestriction, RrSetAdapter, find_restriction};
 use dynflare_report::block::Block;
 use dynflare_round_setup::open_adapters::OpenAdapters;
@@ -20,6 +21,8 @@ use dynflare_round_setup::{self as round_setup, RoundSetup};
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+
+const STAYS: &str = "stays, because Dynflare does not manage it";
 
 /// The record sets whose values a task deletes.
 #[derive(Clone)]
@@ -169,11 +172,19 @@ impl DeletionRequest {
         EditError::of_fault(&format!("cannot delete {}", key.key), fault, &self.settings)
     }
 
-    /// The values that stay, without secrets.
-    pub(super) fn kept_values(&self, deletions: &[RecordDeletion]) -> Vec<String> {
+    /// The values that stay, without secrets. `unlisted` are records of other types.
+    pub(super) fn kept_values(
+        &self,
+        deletions: &[RecordDeletion],
+        unlisted: &[Record],
+    ) -> Vec<String> {
         let cleaner = self.settings.cleaner();
         let kept = deletions.iter().flat_map(|deletion| &deletion.kept);
-        kept.map(|record| cleaner.excerpt(&record.content)).unique().collect()
+        let mut values = kept.map(|record| cleaner.excerpt(&record.content)).collect_vec();
+        for Record { key, content, .. } in unlisted {
+            values.push(format!("the {} record {}", key.rtype, cleaner.excerpt(content)));
+        }
+        values.into_iter().unique().collect()
     }
 
     /// One line for each value. `verb` says what happens to those that are deleted.
@@ -189,10 +200,7 @@ impl DeletionRequest {
                 lines.push(format!("{key}: {verb} {}", value(record)));
             }
             for record in kept {
-                lines.push(format!(
-                    "{key}: {} stays, because Dynflare does not manage it",
-                    value(record)
-                ));
+                lines.push(format!("{key}: {} {STAYS}", value(record)));
             }
         }
 
@@ -201,6 +209,13 @@ impl DeletionRequest {
         }
         lines.into_iter().map(Block::Text).collect()
     }
+}
+
+/// One line for each record of an unlisted type that a deleted hostname keeps.
+pub(super) fn describe_remains(records: &[Record], cleaner: &Cleaner) -> Vec<Block> {
+    let line =
+        |record: &Record| format!("{}: {} {STAYS}", record.key, cleaner.excerpt(&record.content));
+    records.iter().map(line).map(Block::Text).collect()
 }
 
 /// Why a record cannot be deleted, if its last read has shown that others depend on it.

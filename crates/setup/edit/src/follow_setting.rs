@@ -29,7 +29,7 @@ use dynflare_messages::explanation::fault_cause;
 use dynflare_report::follow_status;
 use dynflare_round_setup::open_adapters::OpenAdapters;
 use dynflare_round_setup::{self as round_setup, RoundSetup};
-use dynflare_unlisted::follow::{self, FollowingHostnames};
+use dynflare_unlisted::follow::{self, FollowForecast};
 use itertools::Itertools as _;
 use staying::StayFacts;
 pub use staying::StayReason;
@@ -41,6 +41,8 @@ use std::net::IpAddr;
 pub struct FollowPreview {
     /// The records that would get the new address.
     pub following: Vec<PreviewRecord>,
+    /// Those that would only get it once the current address has lasted for a day.
+    pub waiting: Vec<PreviewRecord>,
     /// Those that would keep theirs. The ones with this machine's address come first.
     pub staying: Vec<PreviewRecord>,
     /// Why no hostname would follow, or why the lists may lack some, as sentences.
@@ -160,7 +162,7 @@ pub async fn preview(draft: &ConfigDraft) -> Result<FollowPreview, EditError> {
         preview.remarks.push(remark.to_owned());
     }
 
-    preview.sort_records(&listings, &settings, &facts, &forecast.hostnames, &own.current);
+    preview.sort_records(&listings, &settings, &facts, &forecast, &own.current);
     Ok(preview)
 }
 
@@ -217,7 +219,7 @@ impl FollowPreview {
         listings: &[ZoneListing],
         settings: &Settings,
         facts: &StayFacts<'_>,
-        following: &FollowingHostnames,
+        forecast: &FollowForecast,
         own: &BTreeSet<IpAddr>,
     ) {
         let updated: BTreeSet<_> = settings.records.iter().map(RecordSettings::key).collect();
@@ -230,20 +232,23 @@ impl FollowPreview {
             let entry = entry_for(listing, name, records, own);
             for record in records.iter().filter(|record| !updated.contains(&record.key)) {
                 let Some(address) = record.address() else { continue };
-                let mut shown = PreviewRecord {
+                let shown = PreviewRecord {
                     name: name.clone(),
                     address,
                     reason: None,
                     entry: entry.clone(),
                 };
 
-                if following.get(name).is_some_and(|from| from.contains(&address)) {
+                if forecast.hostnames.get(name).is_some_and(|from| from.contains(&address)) {
                     self.following.push(shown);
                 } else if own.contains(&address) {
                     let family = Family::of(address);
-                    shown.reason =
-                        Some(facts.reason(&listing.account, &record.key, family, records));
-                    self.staying.push(shown);
+                    let reason = facts.reason(&listing.account, &record.key, family, records);
+                    if reason == StayReason::HeldBack && forecast.waiting.contains(name) {
+                        self.waiting.push(shown);
+                    } else {
+                        self.staying.push(PreviewRecord { reason: Some(reason), ..shown });
+                    }
                 } else if !facts.is_claimed(&listing.account, name) {
                     self.staying.push(shown);
                 }

@@ -30,6 +30,13 @@ pub(crate) struct FurtherZones {
     pub(crate) has_too_many_zones: bool,
 }
 
+impl FurtherZones {
+    /// Whether another search could find more.
+    pub(crate) fn has_failed(&self) -> bool {
+        !self.errors.is_empty() || !self.account_faults.is_empty()
+    }
+}
+
 /// Searches the accounts of these planned records. Whatever the credentials may not read is left
 /// out silently, because the user has limited them on purpose.
 pub(crate) async fn search(

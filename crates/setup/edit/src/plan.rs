@@ -1,7 +1,7 @@
 //! Asks the providers what a change would do to DNS. Nothing is written.
 
 use crate::concerns::{self, ConcernKind, DeletableRecords, NameConcern};
-use crate::deletion::DeletionRequest;
+use crate::deletion::{DeletionRequest, describe_remains};
 use crate::entries::{ConfigEntries, list_names};
 use crate::entry_parts::{EntryEdit, EntryOptions};
 use crate::file_edit::FileEdit;
@@ -11,10 +11,10 @@ use crate::prepared::{NamedRecord, PreparedEdit};
 use crate::preview::{self, NamePreviews};
 use crate::returning_names;
 use crate::{EditError, broken_aliases};
-use dynflare_config::RecordSelector;
+use dynflare_config::{RecordSelector, RecordSettings};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::zone::ANSWERING_TYPES;
-use dynflare_core::record::{AccountRrSetKey, contains_content};
+use dynflare_core::record::{AccountRrSetKey, Record, contains_content};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_engine::round::RoundMode;
@@ -39,6 +39,8 @@ pub struct DnsEffect {
     pub(super) events: Vec<RecordEvent>,
     /// The records whose saved addresses the update must not restore.
     pub(super) gone_records: Vec<AccountRrSetKey>,
+    /// The records that a deleted hostname keeps, because the configuration never had their types.
+    pub(super) unlisted_remains: Vec<Record>,
 }
 
 impl DnsEffect {
@@ -146,9 +148,35 @@ impl PreparedEdit {
         }
 
         let mut changes = name_change::find(self, &effect.events, &deletions).await?;
+        effect.unlisted_remains = self.unlisted_remains(&changes)?;
+        effect.lines.extend(describe_remains(&effect.unlisted_remains, &cleaner));
         effect.gone_records = returning_names::leave_out_gone(&mut changes, &effect.events, &state);
         effect.previews = preview::describe(&changes, &effect.events, &deletions, &cleaner);
         Ok((effect, changes))
+    }
+
+    /// What still answers for the hostnames that leave the configuration with their records, apart
+    /// from the record sets that the deletion has read.
+    fn unlisted_remains(&self, changes: &[AnswerChange]) -> Result<Vec<Record>, EditError> {
+        let Some(request) = &self.deletion else { return Ok(Vec::new()) };
+        let deleted: BTreeSet<_> = request.places.iter().map(|place| &place.key).collect();
+        let settings = self.draft.settings_without_secrets()?;
+        let listed: BTreeSet<_> =
+            settings.all_records().map(RecordSettings::account_rrset_key).collect();
+
+        let mut remains = Vec::new();
+        for change in changes {
+            let key = |rtype| change.place.with_type(rtype).key;
+            let is_listed = ANSWERING_TYPES.into_iter().any(|rtype| listed.contains(&key(rtype)));
+            if !is_listed
+                && let Some(after) = &change.after
+                && after.has_own_records()
+            {
+                let records = after.records().into_iter();
+                remains.extend(records.filter(|record| !deleted.contains(&key(record.key.rtype))));
+            }
+        }
+        Ok(remains)
     }
 
     /// Passes the proxy of a deleted record to the entries that stay. Returns whether there are

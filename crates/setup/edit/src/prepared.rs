@@ -57,6 +57,8 @@ pub struct PreparedEdit {
     pub explanations: Vec<String>,
     /// What the user should know afterwards.
     pub notes: Vec<Hint>,
+    /// Those of the notes that only apply while an offered hostname is part of the change.
+    pub(super) notes_of_offer: BTreeMap<DomainName, Hint>,
     /// What the user should know beforehand about the zones of new hostnames.
     pub warnings: Vec<Problem>,
     /// The consequences to which the user must agree, apart from those in DNS.

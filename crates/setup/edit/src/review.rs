@@ -11,9 +11,9 @@ mod questions;
 mod revealed_names;
 
 use crate::EditError;
-use crate::add::Addition;
 use crate::add::questions::{AddAnswers, AddQuestions};
-use crate::concerns::NameConcern;
+use crate::add::{self, Addition};
+use crate::entries::list_names;
 use crate::plan::DnsEffect;
 use crate::prepared::PreparedEdit;
 pub use questions::{Question, RecordEffect};
@@ -68,6 +68,9 @@ pub struct Answers {
     pub zone: Option<AddAnswers>,
     /// Whether they have said yes to the questions that need an answer of their own.
     pub agrees_to_publish: bool,
+    /// Whether they leave out the [offered hostnames](Review::revealing_offer) instead of making
+    /// the address public.
+    pub leaves_out_offered: bool,
     /// The positions of the concerns whose records are deleted.
     pub deletions: BTreeSet<usize>,
     /// Whether they accept the offer to shorten TTLs.
@@ -160,6 +163,12 @@ impl Review {
         concerns.filter_map(|(index, concern)| Some((index, concern.deletion_offer()?))).collect()
     }
 
+    /// The list of the offered hostnames that would make the address public, if that is asked now.
+    pub fn revealing_offer(&self) -> Option<String> {
+        let names = self.revealed.offered_in(&self.edit);
+        (!names.is_empty()).then(|| list_names(&names))
+    }
+
     /// Plans again, because the user has been asked something else meanwhile.
     pub async fn refresh(&mut self) -> Result<(), EditError> {
         self.edit.forget_lookups();
@@ -178,7 +187,7 @@ impl Review {
     }
 
     /// Takes the answers to the current questions.
-    pub async fn answer(mut self, answers: Answers) -> Result<ReviewStep, EditError> {
+    pub async fn answer(mut self, mut answers: Answers) -> Result<ReviewStep, EditError> {
         let shown = self.planned.clone();
         let shown_names = self.revealed.clone();
         let has_own_question = self.questions().iter().any(Question::needs_own_answer);
@@ -188,24 +197,41 @@ impl Review {
             return Ok(self.ask(ReviewProgress::Outdated));
         }
 
+        let mut left_out = BTreeSet::new();
+        if answers.leaves_out_offered {
+            left_out = shown_names.offered_in(&self.edit);
+        }
+
         let lacks_zone_answer = self.addition.is_some() && answers.zone.is_none();
-        if lacks_zone_answer || (has_own_question && !answers.agrees_to_publish) {
+        let lacks_own_answer =
+            has_own_question && !answers.agrees_to_publish && left_out.is_empty();
+        if lacks_zone_answer || lacks_own_answer {
             let progress =
                 if self.is_plan_agreed() { self.progress } else { ReviewProgress::Unanswered };
             return Ok(self.ask(progress));
         }
 
-        if has_own_question {
+        if has_own_question && answers.agrees_to_publish {
             self.edit.vpn = None;
+        }
+        let agrees_to_reveal = has_own_question && left_out.is_empty();
+        if agrees_to_reveal {
             std::mem::take(&mut self.revealed).save_consent(&mut self.edit)?;
         }
 
         // The offer to delete a record has already named it.
-        let deleted = answers.deletions.iter().filter_map(|index| shown.concerns.get(*index));
-        let deleted: BTreeSet<_> = deleted.filter_map(NameConcern::offered_name).collect();
-        if Box::pin(self.apply_choices(answers, &shown)).await? {
+        let name_of = |index: &usize| shown.concerns.get(*index)?.offered_name();
+        answers
+            .deletions
+            .retain(|index| name_of(index).is_some_and(|name| !left_out.contains(name)));
+        let deleted: BTreeSet<_> = answers.deletions.iter().filter_map(name_of).collect();
+
+        if !left_out.is_empty() {
+            add::leave_out(&left_out, &mut self.edit)?;
+        }
+        if Box::pin(self.apply_choices(answers, &shown)).await? || !left_out.is_empty() {
             Box::pin(self.plan()).await?;
-            if has_own_question {
+            if agrees_to_reveal {
                 self.revealed.forget(&shown_names);
             }
         }

@@ -16,7 +16,7 @@ mod history;
 mod kept_records;
 mod undo;
 
-use crate::deletion::{DeletionRequest, RecordDeletion};
+use crate::deletion::{DeletionRequest, RecordDeletion, describe_remains};
 use crate::dns_change::{self, DnsChange, RrSetWrite};
 use crate::draft::ConfigDraft;
 use crate::dropped_families;
@@ -243,6 +243,10 @@ impl<'t> Transaction<'t> {
 
         if let Some(request) = &self.edit.deletion {
             self.delete(request, &deletions).await?;
+
+            let unlisted = &planned.unlisted_remains;
+            self.result.lines.extend(describe_remains(unlisted, &request.settings.cleaner()));
+            self.result.kept_values = request.kept_values(&deletions, unlisted);
         }
         Ok(())
     }
@@ -431,7 +435,6 @@ impl<'t> Transaction<'t> {
             self.state.lock().reset_record(&deletion.place.key, &SavedState::default());
         }
         self.result.lines.extend(request.describe(deletions, "deleted"));
-        self.result.kept_values = request.kept_values(deletions);
         Ok(())
     }
 

@@ -9,6 +9,8 @@ use crate::own_addresses::OwnAddresses;
 use crate::planned_zones::{TIME_FOR_NOTES, list_zones};
 use dynflare_config::following::FollowEffect;
 use dynflare_config::{ClaimedNames, Settings};
+use dynflare_core::record::Record;
+use dynflare_core::record::zone::has_proxy;
 use dynflare_core::saved_state::{PreviousNetworks, SavedState};
 use dynflare_engine::event::RecordEvent;
 use dynflare_engine::zone_listing::{ZoneListing, ZoneListings};
@@ -20,6 +22,7 @@ use dynflare_round_setup::open_adapters::OpenAdapters;
 use dynflare_unlisted::follow::{self, FollowForecast, FollowingHostnames};
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
+use std::net::IpAddr;
 use std::slice;
 
 /// One such hostname, which can be added to the file.
@@ -38,6 +41,34 @@ impl UnlistedName {
 
     pub(crate) fn options(&self) -> EntryOptions {
         self.zone_id.iter().map(|id| ("zone_id", id)).collect()
+    }
+
+    /// The same hostname in a later listing of its zone. `None` if it has moved since, so that it
+    /// has neither an address by which it was found nor one of the `own` ones.
+    pub(crate) fn as_listed_in(
+        &self,
+        listing: &ZoneListing,
+        own: &BTreeSet<IpAddr>,
+    ) -> Option<Self> {
+        let records = listing.zone.hostnames().get(&self.name)?;
+        let types = self.types();
+        let offered = records.iter().filter(|record| types.contains(&record.key.rtype));
+
+        let (current, mut previous): (Vec<_>, Vec<_>) =
+            offered.filter_map(Record::address).partition(|address| own.contains(address));
+        previous
+            .retain(|address| self.previous.contains(address) || self.current.contains(address));
+        if current.is_empty() && previous.is_empty() {
+            return None;
+        }
+
+        Some(Self(UnlistedHostname {
+            account: listing.account.clone(),
+            is_proxied: has_proxy(records),
+            current,
+            previous,
+            ..self.0.clone()
+        }))
     }
 }
 

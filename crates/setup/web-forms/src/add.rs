@@ -4,8 +4,11 @@
 //! Each form repeats the earlier answers in hidden fields.
 
 use crate::address_fields::{TYPES, source_field};
+use crate::draft::input::marker;
 use crate::form::FormData;
-use crate::layout::{FormField, FormPage, NOT_CHANGED, choice, is_empty, label};
+use crate::layout::{
+    AddStep, FormField, FormPage, FormPrompt, NOT_CHANGED, choice, is_empty, label,
+};
 use dynflare_config::{Environment, secret_from_prompt_answer};
 use dynflare_edit::EditError;
 use dynflare_edit::accounts::NewAccount;
@@ -33,26 +36,26 @@ use std::collections::BTreeMap;
 /// The fields of the first page that later pages do not show.
 const HIDDEN_FIELDS: [&str; 3] = [GUIDED_FIELD, "source", "types"];
 
-/// Returns the new hostnames, or the page with the next question. `options` has the answers from
+/// Returns the new hostnames, or what the next page must ask. `options` has the answers from
 /// the command line.
 pub async fn answer(
     draft: ConfigDraft,
     mut options: AddOptions,
     page: &FormPage,
-) -> Result<Addition, ServerResponse> {
+) -> Result<Addition, FormPrompt> {
     let form = &page.form;
     options.audience =
         if form.has(GUIDED_FIELD) { AddAudience::Person } else { AddAudience::Script };
     options.records = read_records(form);
     options.types = parse_address_types(form.text("types")).ok().or(options.types);
-    if !page.is_submitted || form.has("more_options") {
-        return Err(names_page(page, &[]));
+    if form.has("more_options") {
+        return Err(ask(AddStep::Names, None));
     }
     if options.records.is_empty() {
-        return Err(names_page(page, blank_name(form).as_slice()));
+        return Err(ask(AddStep::Names, blank_name(form)));
     }
     if form.has("other") {
-        return Err(provider_page(page, &[], &html! {}));
+        return Err(ask(AddStep::Provider, None));
     }
 
     // Without a provider, the accounts are tried again, because the user may have corrected the
@@ -66,25 +69,27 @@ pub async fn answer(
 
     match add::prepare(draft.clone(), &options).await {
         Ok(addition) => Ok(addition),
-        Err(AddError::NoAccount(missing)) => match options.account {
-            Some(account) => Err(credentials_again(page, account.info, missing.error())),
-            None => Err(ask_for_account(&draft, &options, &missing, page).await),
-        },
-        Err(AddError::Other(error)) => match options.account {
-            Some(account) if form.has("has_credentials") => {
-                Err(credentials_again(page, account.info, error))
-            }
-            _ => Err(names_page(page, &unsaved(error))),
-        },
+        Err(AddError::NoAccount(missing)) if options.account.is_none() => {
+            Err(ask_for_account(&draft, &options, &missing, page).await)
+        }
+        Err(AddError::NoAccount(missing)) => Err(FormPrompt::after_error(missing.error())),
+        Err(AddError::Other(error)) => Err(FormPrompt::after_error(error)),
     }
 }
 
-fn unsaved(error: EditError) -> Vec<Problem> {
-    error.with_line(NOT_CHANGED).problems()
+fn ask(step: AddStep, problem: Option<Problem>) -> FormPrompt {
+    FormPrompt { step: Some(step), problems: Vec::from_iter(problem), ..FormPrompt::default() }
 }
 
-fn credentials_again(page: &FormPage, info: &ProviderInfo, error: EditError) -> ServerResponse {
-    credentials_page(&page.after_error(&error), info, &unsaved(error), &html! {})
+/// Whether a form leaves the provider or all its credentials empty.
+pub(super) fn lacks_new_account(form: &FormData) -> bool {
+    let is_blank = |key| form.text(key).trim().is_empty();
+    let has_no_credentials = |info| asked_fields(info).all(|field| is_blank(field.key));
+
+    let provider = providers::find(form.text("provider"));
+    let lacks_account = is_blank("provider")
+        || (form.has("has_credentials") && provider.is_ok_and(has_no_credentials));
+    lacks_account && !form.has("other")
 }
 
 /// The error for a field that only has spaces or commas. The setup starts with an empty one.
@@ -108,32 +113,32 @@ fn read_records(form: &FormData) -> Vec<String> {
     records
 }
 
-/// The new account at this provider, or the page that asks for what is missing or invalid.
-fn read_account(page: &FormPage, provider: &str) -> Result<NewAccount, ServerResponse> {
+/// The new account at this provider, or the request for what is missing or invalid.
+fn read_account(page: &FormPage, provider: &str) -> Result<NewAccount, FormPrompt> {
     let info = providers::find(provider)
-        .map_err(|reason| provider_page(page, &[Problem::error(reason)], &html! {}))?;
+        .map_err(|reason| ask(AddStep::Provider, Some(Problem::error(reason))))?;
     if !page.form.has("has_credentials") {
-        return Err(credentials_page(page, info, &[], &html! {}));
+        return Err(ask(AddStep::Credentials(info), None));
     }
 
-    let values =
-        read_credentials(page, "", info).map_err(|error| credentials_again(page, info, error))?;
+    let values = read_credentials(page, "", info).map_err(FormPrompt::after_error)?;
     Ok(NewAccount { info, values })
 }
 
-/// The page that asks for a provider or its credentials, because no account can update a name.
+/// Asks for a provider or its credentials, because no account can update a name.
 async fn ask_for_account(
     draft: &ConfigDraft,
     options: &AddOptions,
     missing: &MissingAccount,
     page: &FormPage,
-) -> ServerResponse {
+) -> FormPrompt {
     // A further domain is a normal step, and not a problem.
     let names = missing.names.iter().join(" or ");
     let refusal = options.needs_new_account.then(|| {
         format!(
             "The saved credentials are not allowed to update {names}. Check the spelling, and \
-             whether the hostname exists at the provider."
+             whether the hostname exists at the provider. If you have corrected that or their \
+             permissions, continue without entering new ones."
         )
     });
     let similar = add::similar_name(draft, &missing.name).map(|similar| {
@@ -152,19 +157,35 @@ async fn ask_for_account(
         None if similar.is_some() => None,
         None => add::suggest_provider(draft, &missing.names).await,
     };
-    match provider {
-        Some(info) => credentials_page(page, info, &[], &notes),
-        None => provider_page(page, &[], &notes),
+    FormPrompt { notes, ..ask(provider.map_or(AddStep::Provider, AddStep::Credentials), None) }
+}
+
+/// The empty form, or the one with the answers in a link.
+pub(super) fn first_page(page: &FormPage) -> ServerResponse {
+    names_page(page, &[])
+}
+
+/// The page for a prompt, with the answers of the form that has led to it.
+pub fn render(prompt: &FormPrompt, page: &FormPage) -> ServerResponse {
+    let FormPrompt { problems, notes, has_rejected_secrets, step } = prompt;
+    let mut page = FormPage { has_rejected_secrets: *has_rejected_secrets, ..page.clone() };
+
+    match step.unwrap_or_else(|| last_step(&page.form)) {
+        AddStep::Names => names_page(&page, problems),
+        AddStep::Provider => provider_page(&page, problems, notes),
+        AddStep::Credentials(info) => {
+            // The fields only offer the secrets that were entered for this provider.
+            page.form.set("provider", info.id);
+            credentials_page(&page, info, problems, notes)
+        }
     }
 }
 
-/// The form that was sent, after its change has failed.
-pub fn form_again(page: &FormPage, problems: &[Problem]) -> ServerResponse {
-    match providers::find(page.form.text("provider")) {
-        Ok(info) if !page.form.text("provider").trim().is_empty() => {
-            credentials_page(page, info, problems, &html! {})
-        }
-        _ => names_page(page, problems),
+/// The page that has all answers of a form.
+fn last_step(form: &FormData) -> AddStep {
+    match providers::find(form.text("provider")) {
+        Ok(info) if !form.text("provider").trim().is_empty() => AddStep::Credentials(info),
+        _ => AddStep::Names,
     }
 }
 
@@ -269,13 +290,19 @@ fn provider_page(page: &FormPage, problems: &[Problem], notes: &Html) -> ServerR
         offered = COMMON.into_iter().filter_map(registry::find).collect();
     }
 
+    // A user who has gone back need not choose again.
+    let earlier = page.earlier.answer_to("provider").filter(|_| !page.form.has("other"));
+    let chosen = earlier.and_then(|form| providers::find(form.text("provider")).ok());
+
     let fields = html! {
         (earlier_answers(page, notes))
+        (marker("provider", "provider"))
         div.field {
             label for="provider" { "DNS provider" }
             p.quiet #provider-hint { "The company where you manage the domain's DNS records. \
                                       Choose it below, or type a few letters." }
             input type="text" #provider name="provider" list="providers"
+                value=[chosen.map(|info| info.name)]
                 autofocus[!has_message(problems, notes)]
                 autocomplete="off"
                 autocapitalize="none" spellcheck="false" aria-describedby="provider-hint";

@@ -21,6 +21,10 @@ const WARNING: &str = "Only turn this on if this machine stays at one Internet c
                        move it to another home, or its traffic leaves through a VPN or a backup \
                        line, it takes all these hostnames along, including those for mail.";
 
+const WAITING: &str = "A listed hostname had another IP address when Dynflare started, so this \
+                       machine may only be passing through this connection. These hostnames \
+                       follow once your IP address has lasted for a day.";
+
 /// The question, with the forecast for today.
 pub(super) async fn render(
     draft: &ConfigDraft,
@@ -54,6 +58,11 @@ pub(super) async fn render(
         } @else {
             (render_records("following", &preview.following))
         }
+        @if !preview.waiting.is_empty() {
+            h2 { "These " (verb) " follow after the first day" }
+            p { (WAITING) }
+            (render_records("waiting", &preview.waiting))
+        }
         @if !preview.staying.is_empty() {
             h2 { "These " (verb) " not follow" }
             (render_records("staying", &preview.staying))
@@ -71,6 +80,8 @@ fn explain_empty_list(preview: &FollowPreview) -> &'static str {
         "None, because the setting has no effect."
     } else if !preview.remarks.is_empty() {
         "Unknown, because Dynflare could not check all your hostnames; see above."
+    } else if !preview.waiting.is_empty() {
+        "None today, but those below follow later."
     } else if preview.staying.iter().any(|record| record.reason.is_some()) {
         "None today; the list below has the reasons."
     } else {

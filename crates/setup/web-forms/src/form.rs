@@ -48,6 +48,11 @@ impl FormData {
         self.0.iter().filter(|(_, value)| value == wanted).map(|(key, _)| key.clone()).collect()
     }
 
+    /// Whether the name of a field starts with this.
+    pub(super) fn has_name_with_prefix(&self, prefix: &str) -> bool {
+        self.0.iter().any(|(key, _)| key.starts_with(prefix))
+    }
+
     /// Gives a field another value.
     pub(super) fn set(&mut self, name: &str, value: &str) {
         self.0.retain(|(key, _)| key != name);

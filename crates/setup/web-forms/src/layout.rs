@@ -1,18 +1,19 @@
 //! What all forms have in common. They work without scripts.
 //!
-//! Secrets are never sent to the browser: after an error, their fields refer to
-//! [`KeptSecrets`].
+//! Secrets are never sent to the browser: after an error, their fields refer to the
+//! [`EarlierInput`].
 
+use crate::draft::ID_FIELD;
+use crate::draft::input::{self, EarlierInput};
 use crate::form::FormData;
-use crate::kept_secrets::{CHECKBOX_PREFIX, KeptSecrets};
+use crate::questions::CANCEL_FIELD;
 use dynflare_edit::EditError;
-use dynflare_edit::add::questions::OfferedName;
 use dynflare_edit::concerns::{ConcernKind, NameConcern};
 use dynflare_edit::plan::DnsEffect;
 use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::{Problem, ProblemLine};
 use dynflare_net::http_server::{IncomingRequest, ServerResponse};
-use dynflare_provider::registry::FieldVisibility;
+use dynflare_provider::registry::{FieldVisibility, ProviderInfo};
 use dynflare_report::block::Block;
 use dynflare_report::words::capitalize;
 use dynflare_web_pages::page::{
@@ -22,7 +23,6 @@ use dynflare_web_pages::status_server::status_pages::StatusPageData;
 use hyper::Method;
 use hyper::header::{CACHE_CONTROL, HeaderValue, LOCATION, REFERRER_POLICY};
 use maud::{Html, html};
-use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 /// How many lines of a list of changes are visible at first.
@@ -31,8 +31,9 @@ const VISIBLE_LINES: usize = 4;
 /// The end of an error after which nothing was saved.
 pub(super) const NOT_CHANGED: &str = "The configuration was not changed";
 
-/// The hidden field with [`FormPage::failed_question`].
-const RETRY_FIELD: &str = "failed_question";
+/// The text fields that start a task. Their page is in no draft, so after Back, the browser must
+/// restore them, which `autocomplete="off"` would prevent.
+const RESTORED_FIELDS: [&str; 2] = ["names", "ttl"];
 
 /// The request for a page by a browser that has access.
 #[derive(Clone, Default)]
@@ -47,35 +48,49 @@ pub struct FormPage {
     pub sender: Option<IpAddr>,
     /// What the daemon knows. The setup has none.
     pub status: Option<StatusPageData>,
-    pub(super) secrets: KeptSecrets,
+    /// What the user has entered in this task so far.
+    pub earlier: EarlierInput,
+    /// Identifies the browser, which only gets its own drafts.
+    pub(super) browser: String,
+    /// The ID of the draft's page that is shown.
+    pub(super) draft_page: Option<String>,
     /// Whether the provider has just rejected the credentials in the form.
     pub(super) has_rejected_secrets: bool,
-    /// The ID of a question after which the task of this form has failed.
-    pub(super) failed_question: Option<String>,
-    pub(super) earlier_ticks: EarlierTicks,
 }
 
-/// Which checkboxes the user has ticked in the earlier questions of a task.
+/// Why the form of a task is shown, and what the user reads above it.
 #[derive(Clone, Default)]
-pub(super) struct EarlierTicks {
-    ticks: BTreeMap<(&'static str, String), bool>,
-    /// The offered hostnames among them.
-    pub(super) accepted: Vec<OfferedName>,
+pub struct FormPrompt {
+    pub(super) problems: Vec<Problem>,
+    pub(super) notes: Html,
+    pub(super) has_rejected_secrets: bool,
+    /// The page to show for new hostnames. `None` is the one that has their last answers.
+    pub(super) step: Option<AddStep>,
 }
 
-impl EarlierTicks {
-    /// `subject` tells several checkboxes of one `kind` apart.
-    pub(super) fn note(&mut self, kind: &'static str, subject: &str, is_ticked: bool) {
-        self.ticks.insert((kind, subject.to_owned()), is_ticked);
+/// One of the pages that add hostnames.
+#[derive(Clone, Copy)]
+pub(super) enum AddStep {
+    Names,
+    Provider,
+    Credentials(&'static ProviderInfo),
+}
+
+impl FormPrompt {
+    /// The task has failed with this error, and has changed nothing.
+    pub fn after_error(error: EditError) -> Self {
+        Self {
+            has_rejected_secrets: matches!(error, EditError::Denied(_)),
+            problems: error.with_line(NOT_CHANGED).problems(),
+            ..Self::default()
+        }
     }
 
-    /// `None` if the user has not seen this checkbox.
-    pub(super) fn get(&self, kind: &'static str, subject: &str) -> Option<bool> {
-        self.ticks.get(&(kind, subject.to_owned())).copied()
-    }
-
-    pub(super) fn is_empty(&self) -> bool {
-        self.ticks.is_empty()
+    /// The form was sent without a valid login.
+    pub(super) fn unsent() -> Self {
+        let problem = Problem::error("nothing has been saved yet")
+            .with_hint("check your answers, and try again");
+        Self { problems: vec![problem], ..Self::default() }
     }
 }
 
@@ -100,19 +115,11 @@ impl<'f> FormField<'f> {
 
 impl FormPage {
     /// Reads a request. `token` is the session's token, which each form must contain.
-    pub fn new(
-        request: &IncomingRequest<'_>,
-        viewer: PageViewer,
-        token: String,
-        secrets: &KeptSecrets,
-    ) -> Self {
-        let mut form = FormData::of(request);
-        secrets.restore(&token, &mut form);
-
+    pub fn new(request: &IncomingRequest<'_>, viewer: PageViewer, token: String) -> Self {
         let frame = PageFrame { token, ..PageFrame::for_request(viewer, request) };
-        let page = Self { frame, secrets: secrets.clone(), ..Self::default() };
+        let page = Self { frame, ..Self::default() };
         let is_submitted = request.method == Method::POST;
-        Self { is_submitted, ..page.with_form(page.frame.route, form) }
+        Self { is_submitted, ..page.with_form(page.frame.route, FormData::of(request)) }
     }
 
     /// The same browser with another form, as if it had just sent that to this route.
@@ -121,14 +128,7 @@ impl FormPage {
         let mut page = self.clone();
         page.frame.route = route;
         page.frame.return_address = find_return_address(route, &form);
-        page.failed_question = form.get(RETRY_FIELD).map(str::to_owned);
         Self { is_submitted: true, form, ..page }
-    }
-
-    /// The same page after its task has failed with this error.
-    #[must_use]
-    pub fn after_error(&self, error: &EditError) -> Self {
-        Self { has_rejected_secrets: matches!(error, EditError::Denied(_)), ..self.clone() }
     }
 
     /// The relative address of the page on which the task has started, or `own` if it is the task's
@@ -196,6 +196,19 @@ impl FormPage {
 
     /// The response with this body.
     pub(super) fn respond_with_body(&self, body: &PageBody) -> ServerResponse {
+        if self.draft_page.is_some() {
+            let main = html! { (body.main) (self.cancel_form()) };
+            return self.frame.respond(
+                200,
+                &PageBody {
+                    title: body.title.clone(),
+                    main,
+                    has_problem: body.has_problem,
+                    reload_offer: None,
+                },
+            );
+        }
+
         let response = self.frame.respond(200, body);
         if !self.is_submitted {
             return response;
@@ -205,10 +218,23 @@ impl FormPage {
         response.with_header(CACHE_CONTROL, HeaderValue::from_static("private, no-cache"))
     }
 
+    /// Ends the draft of this page. A question has that button among its own.
+    fn cancel_form(&self) -> Html {
+        let own_page = match self.frame.route {
+            PageRoute::Confirm => return html! {},
+            route @ (PageRoute::Accounts | PageRoute::Notifications) => route,
+            _ => PageRoute::Home,
+        };
+        let address = self.return_address(own_page.address());
+        self.form(&html! {
+            div.buttons { button.secondary name=(CANCEL_FIELD) value=(address) { "Cancel" } }
+        })
+    }
+
     /// A form that is sent to this page.
     pub fn form(&self, fields: &Html) -> Html {
         let fields = html! {
-            @if let Some(id) = &self.failed_question { (hidden(RETRY_FIELD, id)) }
+            @if let Some(id) = &self.draft_page { (hidden(ID_FIELD, id)) }
             (fields)
         };
         self.frame.form(self.frame.route, &fields)
@@ -217,6 +243,17 @@ impl FormPage {
     /// A field with its label and a hint. It keeps what was entered. The browser scrolls to a field
     /// that `has_focus`, so none below a message may have it.
     pub fn field(&self, field: &FormField<'_>, has_focus: bool) -> Html {
+        let is_secret = field.visibility == FieldVisibility::Secret;
+        self.field_of_type(field, if is_secret { "password" } else { "text" }, has_focus)
+    }
+
+    /// The same with another type of input, which can show a secret while it is typed.
+    pub(super) fn field_of_type(
+        &self,
+        field: &FormField<'_>,
+        input_type: &str,
+        has_focus: bool,
+    ) -> Html {
         let FormField { name, label, hint, visibility } = *field;
         let is_secret = visibility == FieldVisibility::Secret;
         let hint_id = format!("{name}-hint");
@@ -224,34 +261,35 @@ impl FormPage {
             div.field {
                 label for=(name) { (label) }
                 p.quiet id=(hint_id) { (prose(&capitalize(hint))) }
-                input type=(if is_secret { "password" } else { "text" }) id=(name) name=(name)
+                input type=(input_type) id=(name) name=(name)
                     value=[
                         (!is_secret).then(|| self.form.text(name))
-                    ] autofocus[has_focus] autocomplete="off"
+                    ] autofocus[has_focus]
+                    autocomplete=[(!RESTORED_FIELDS.contains(&name)).then_some("off")]
                     autocapitalize="none" spellcheck="false" aria-describedby=(hint_id);
                 @if is_secret { (self.kept_secret(name)) }
             }
         }
     }
 
-    /// The checkbox that stands for the secret which was submitted in this field.
+    /// The checkbox that stands for the secret which the user has entered in this field before.
     fn kept_secret(&self, field: &str) -> Html {
-        let secret = self.form.text(field);
-        if !self.is_submitted || secret.trim().is_empty() {
+        if self.earlier.secret(&self.form, field).is_none() {
             return html! {};
         }
 
-        let id = self.secrets.keep(&self.frame.token, secret);
-        let name = format!("{CHECKBOX_PREFIX}{field}");
-        let checkbox = |is_ticked, label| choice("checkbox", &name, &id, is_ticked, label);
-        if !self.has_rejected_secrets {
-            return checkbox(true, "If I leave this empty, use what I entered before");
-        }
-
         // A token that only lacks a permission works once the user has added that.
+        let name = input::checkbox_of(field);
+        let label = "If I leave this empty, use what I entered before";
         html! {
-            p.quiet { "The credentials were rejected. Copy them again, in case a part is missing." }
-            (checkbox(false, "I have changed their permissions, so try the same value again"))
+            @if self.has_rejected_secrets {
+                p.quiet {
+                    "The credentials were rejected. Copy them again, in case a part is missing. If \
+                     you have changed their permissions, leave this field empty."
+                }
+            }
+            (hidden(&name, "false"))
+            (choice("checkbox", &name, "true", true, label))
         }
     }
 
@@ -301,11 +339,26 @@ fn is_return_address(address: &str) -> bool {
 
 /// A check box or a radio button.
 pub fn choice(kind: &str, name: &str, value: &str, is_checked: bool, label: &str) -> Html {
-    html! {
-        label.choice {
-            input type=(kind) name=(name) value=(value) checked[is_checked]; span { (text(label)) }
-        }
-    }
+    labelled(&html! { input type=(kind) name=(name) value=(value) checked[is_checked]; }, label)
+}
+
+/// The same in a question, where the server knows the answer. After Back, a browser would otherwise
+/// restore the empty boxes with which the user has pressed "Update all".
+pub(super) fn question_choice(
+    kind: &str,
+    name: &str,
+    value: &str,
+    is_checked: bool,
+    label: &str,
+) -> Html {
+    let input = html! {
+        input autocomplete="off" type=(kind) name=(name) value=(value) checked[is_checked];
+    };
+    labelled(&input, label)
+}
+
+fn labelled(input: &Html, label: &str) -> Html {
+    html! { label.choice { (input) span { (text(label)) } } }
 }
 
 /// A remark below the main content.

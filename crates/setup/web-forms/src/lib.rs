@@ -8,12 +8,13 @@
 mod accounts;
 pub mod add;
 mod address_fields;
+mod button_task;
 mod checks;
 mod confirmations;
+pub mod draft;
 mod findings;
 mod follow_setting;
 pub mod form;
-pub mod kept_secrets;
 pub mod layout;
 mod login;
 mod name;
@@ -26,12 +27,13 @@ mod reach;
 pub mod review_fields;
 mod second_click;
 pub mod sessions;
+mod start_address;
 mod tasks;
-mod unsaved_forms;
-pub mod zone_fields;
+mod zone_fields;
 
 use checks::DaemonChecks;
 use confirmations::PendingConfirmations;
+use draft::TaskDrafts;
 use dynflare_config::Origin;
 use dynflare_config::{ConfigArguments, Environment, Settings};
 use dynflare_core::address::check_publishable;
@@ -45,17 +47,16 @@ use dynflare_web_pages::status_server::page_thread::PageThread;
 use dynflare_web_pages::status_server::status_pages::{PageTasks, RoutingOutcome, StatusPageData};
 use form::FormData;
 use hyper::Method;
-use kept_secrets::KeptSecrets;
 use layout::FormPage;
 use login::PageLogin;
 use maud::html;
+use start_address::start_address;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use tasks::TaskPages;
 use tokio::time::{sleep, timeout};
-use unsaved_forms::{UnsavedForms, start_address};
 
 /// The maximum size of a form in bytes. Some secrets are long keys.
 pub const MAX_FORM_SIZE: usize = 64 * 1024;
@@ -86,8 +87,7 @@ pub struct BrowserTasks {
     /// Runs the tasks. They can take minutes, so the status pages have another one.
     thread: PageThread,
     confirmations: PendingConfirmations,
-    secrets: KeptSecrets,
-    unsaved_forms: UnsavedForms,
+    drafts: TaskDrafts,
     triggers: TriggerSender,
     /// Set when the daemon stops.
     interrupt: Interrupt,
@@ -114,7 +114,7 @@ impl BrowserTasks {
             interrupt.clone(),
         );
 
-        let unsaved_forms = pages.unsaved_forms.clone();
+        let drafts = pages.drafts.clone();
         let pages = Arc::new(pages.into());
         let tasks = Self {
             login,
@@ -125,8 +125,7 @@ impl BrowserTasks {
             pages,
             thread: PageThread::default(),
             confirmations,
-            secrets: KeptSecrets::default(),
-            unsaved_forms,
+            drafts,
             triggers,
             interrupt,
         };
@@ -178,10 +177,11 @@ impl BrowserTasks {
     fn keep_answers(&self, request: &IncomingRequest<'_>) -> String {
         let route = PageRoute::of(request.path);
         let form = FormData::of(request);
-        if self.login.is_known_browser(request) {
-            self.unsaved_forms.keep(route, &form)
-        } else {
-            start_address(route, &form)
+        match self.login.browser_id(request) {
+            Some(browser) if self.login.is_known_browser(request) => {
+                self.drafts.keep_unsent(&browser, route, &form)
+            }
+            _ => start_address(route, &form),
         }
     }
 
@@ -208,12 +208,12 @@ impl BrowserTasks {
             (PageRoute::Login, _) => login::to_next_page(request).into(),
             // The tab may be from an earlier login, whose token no longer counts.
             (PageRoute::Logout, true) if self.login.is_known_browser(request) => {
-                self.login.log_out(request).into()
+                self.log_out(request, &page).into()
             }
             (_, true) if !sessions::is_own_form(request, &page.form, &page.frame.token) => {
                 self.refuse_form(request, &page.frame).into()
             }
-            (PageRoute::Logout, true) => self.login.log_out(request).into(),
+            (PageRoute::Logout, true) => self.log_out(request, &page).into(),
             (PageRoute::Check, true) => EventualResponse::Later(Box::pin(self.check(page))),
             (route, _) if tasks::ROUTES.contains(&route) => {
                 EventualResponse::Later(Box::pin(self.run_task(page)))
@@ -221,6 +221,11 @@ impl BrowserTasks {
             _ => return RoutingOutcome::Status(page.frame),
         };
         RoutingOutcome::Answer(response)
+    }
+
+    fn log_out(&self, request: &IncomingRequest<'_>, page: &FormPage) -> ServerResponse {
+        self.drafts.end_all(&page.browser);
+        self.login.log_out(request)
     }
 
     async fn check(&self, page: FormPage) -> ServerResponse {
@@ -316,7 +321,9 @@ impl PageTasks for BrowserTasks {
         let Some(token) = self.login.form_token(request) else {
             return RoutingOutcome::Answer(self.route_without_session(request));
         };
-        let mut page = FormPage::new(request, PageViewer::Owner, token, &self.secrets);
+        let mut page = FormPage::new(request, PageViewer::Owner, token);
+        // A script may only keep the cookie of its session.
+        page.browser = self.login.browser_id(request).unwrap_or_else(|| page.frame.token.clone());
         page.frame.confirmation = self.confirmations.take(&page.form);
         page.frame.has_fixed_names = self.has_fixed_names.load(Ordering::Relaxed);
         page.frame.can_switch_following = self.can_switch_following.load(Ordering::Relaxed);

@@ -7,7 +7,7 @@
 use crate::form::FormData;
 use crate::layout::{self, FormPage};
 use crate::sessions::{self, BrowserSessions, KNOWN_BROWSER, SESSION};
-use crate::unsaved_forms::page_or_home;
+use crate::start_address::page_or_home;
 use crate::{PageLog, foreign_form, password};
 use dynflare_config::Settings;
 use dynflare_engine::now;
@@ -106,6 +106,11 @@ impl PageLogin {
             && state.known_browsers.form_token(request, &any_password(), now()).is_some()
     }
 
+    /// Identifies a browser that has logged in before. It stays the same with each login.
+    pub(super) fn browser_id(&self, request: &IncomingRequest<'_>) -> Option<String> {
+        self.state.lock().known_browsers.browser_id(request, &any_password(), now())
+    }
+
     /// The address of the browser, as far as it can be trusted.
     pub(super) fn sender(&self, request: &IncomingRequest<'_>) -> IpAddr {
         self.state.lock().proxies.client(request).unwrap_or(request.peer.ip().to_canonical())
@@ -152,8 +157,7 @@ impl PageLogin {
         response: ServerResponse,
     ) -> ServerResponse {
         let known_browsers = &mut self.state.lock().known_browsers;
-        known_browsers.end(request, &any_password());
-        response.with_header(SET_COOKIE, known_browsers.start(request, &any_password(), now()))
+        response.with_header(SET_COOKIE, known_browsers.renew(request, &any_password(), now()))
     }
 
     async fn check(

@@ -184,9 +184,14 @@ fn shown_field(key: &str) -> String {
     format!("shown.{key}")
 }
 
+/// Whether these fields come from the form with the settings, and not from the button of a hint.
+pub(super) fn has_settings_form(form: &FormData) -> bool {
+    KEYS.iter().any(|key| form.has(&shown_field(key)))
+}
+
 /// The options that the user has changed in a form. Others stay, because they may have been changed
 /// elsewhere since.
-fn changed_options(form: &FormData) -> Vec<(&'static str, &str)> {
+pub(super) fn changed_options(form: &FormData) -> Vec<(&'static str, &str)> {
     let mut changed = Vec::new();
     for key in KEYS.into_iter().chain(["paused"]) {
         if let Some(answer) = form.get(key).map(str::trim)

@@ -57,11 +57,6 @@ fn description(kind: &ChannelKind, field: &ChannelField) -> &'static str {
     }
 }
 
-/// The topic is typed visibly, because the user must enter the same one in the app.
-fn visibility(field: &ChannelField) -> FieldVisibility {
-    if field.key == "topic" { FieldVisibility::Plain } else { field.kind.visibility() }
-}
-
 /// A choice of services. The fields of a service are only visible while it is selected.
 pub fn render(page: &FormPage, offers_none: bool) -> Html {
     let selected = page.form.text("notify");
@@ -109,9 +104,15 @@ fn render_fields(page: &FormPage, kind: &'static ChannelKind) -> Html {
             name: &name(field),
             label: &label(field.key, is_required(field)),
             hint: description(kind, field),
-            visibility: visibility(field),
+            visibility: field.kind.visibility(),
         };
-        page.field(&form_field, false)
+
+        // The topic is typed visibly, because the user must enter the same one in the app.
+        if field.key == "topic" {
+            page.field_of_type(&form_field, "text", false)
+        } else {
+            page.field(&form_field, false)
+        }
     };
 
     let (required, optional): (Vec<_>, Vec<_>) = fields(kind).partition(|field| is_required(field));

@@ -15,6 +15,8 @@ pub(super) struct PageTask {
 pub(super) struct ReviewedTask {
     pub(super) review: Review,
     pub(super) texts: TaskTexts,
+    /// Whether a listing has failed, so that a new start may lead to other questions.
+    pub(super) has_unread_zones: bool,
 }
 
 /// What the web UI shows before and after a change.

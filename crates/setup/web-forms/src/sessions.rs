@@ -109,6 +109,11 @@ pub fn is_own_form(request: &IncomingRequest<'_>, form: &FormData, token: &str) 
     !is_cross_site(request) && hash(&[form.text(TOKEN_FIELD)]) == hash(&[token])
 }
 
+/// The first [`random_text`] in a cookie.
+fn lasting_part(cookie: &str) -> Option<&str> {
+    cookie.get(..32).filter(|part| part.bytes().all(|byte| byte.is_ascii_hexdigit()))
+}
+
 impl BrowserSessions {
     /// Continues the sessions in the state directory.
     pub(super) fn load(kind: SessionKind, state_dir: Option<&Path>) -> Self {
@@ -125,16 +130,60 @@ impl BrowserSessions {
         password: &Secret,
         now: Timestamp,
     ) -> Option<String> {
-        let is_valid = |cookie: &&str| {
+        self.valid_cookie(request, password, now).map(|cookie| hash(&[cookie]))
+    }
+
+    /// A hash of the part of the cookie that [`renew`](Self::renew) keeps.
+    pub(super) fn browser_id(
+        &self,
+        request: &IncomingRequest<'_>,
+        password: &Secret,
+        now: Timestamp,
+    ) -> Option<String> {
+        Some(hash(&[lasting_part(self.valid_cookie(request, password, now)?)?]))
+    }
+
+    fn valid_cookie<'r>(
+        &self,
+        request: &IncomingRequest<'r>,
+        password: &Secret,
+        now: Timestamp,
+    ) -> Option<&'r str> {
+        self.cookies(request).find(|cookie| {
             self.ends.get(&hash(&[cookie, password.expose()])).is_some_and(|end| now < *end)
-        };
-        self.cookies(request).find(is_valid).map(|cookie| hash(&[cookie]))
+        })
+    }
+
+    /// Replaces the cookie of a browser with one that starts in the same way, so that the browser
+    /// keeps its drafts. The old one need not be valid, because a double click sends it twice.
+    pub(super) fn renew(
+        &mut self,
+        request: &IncomingRequest<'_>,
+        password: &Secret,
+        now: Timestamp,
+    ) -> HeaderValue {
+        let start =
+            self.cookies(request).find_map(lasting_part).map_or_else(random_text, Secret::new);
+        self.end(request, password);
+
+        let cookie = Secret::new([start.expose(), random_text().expose()].concat());
+        self.start_with(&cookie, request, password, now)
     }
 
     /// Starts a session, and returns the value of `Set-Cookie`. Without a `Path`, the cookie
     /// applies to the directory in which the browser sees the page, also behind a reverse proxy.
     pub fn start(
         &mut self,
+        request: &IncomingRequest<'_>,
+        password: &Secret,
+        now: Timestamp,
+    ) -> HeaderValue {
+        self.start_with(&random_text(), request, password, now)
+    }
+
+    fn start_with(
+        &mut self,
+        cookie: &Secret,
         request: &IncomingRequest<'_>,
         password: &Secret,
         now: Timestamp,
@@ -148,7 +197,6 @@ impl BrowserSessions {
         }
 
         let SessionKind { cookie: name, lifetime, .. } = self.kind;
-        let cookie = random_text();
         self.ends.insert(hash(&[cookie.expose(), password.expose()]), now.plus(lifetime));
         self.save();
 

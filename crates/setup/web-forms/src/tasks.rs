@@ -1,29 +1,24 @@
-//! Passes a request to the page of its task, and has the last steps that they share: confirm the
-//! change, and make it.
+//! Passes a request to the page of its task, or continues the task's [draft](crate::draft).
 
-use crate::checks::DaemonChecks;
+mod attempt;
+mod result;
+
 use crate::confirmations::PendingConfirmations;
-use crate::layout::{self, FormPage, NOT_CHANGED};
-use crate::page_task::{PageTask, ReviewedTask, TaskTexts};
-use crate::questions::{OpenQuestions, closed_question};
+use crate::draft::{self, DraftContent, DraftPage, TaskDrafts};
+use crate::layout::{self, FormPage, FormPrompt, NOT_CHANGED};
+use crate::questions::{self, CANCEL_FIELD};
 use crate::second_click::AnsweredForm;
-use crate::unsaved_forms::UnsavedForms;
+use crate::start_address::page_or_home;
 use crate::{
-    PageLog, accounts, add, findings, follow_setting, name, notifications, reach, review_fields,
-    zone_fields,
+    PageLog, accounts, add, button_task, findings, follow_setting, name, notifications, reach,
 };
+use attempt::AttemptOutcome;
 use dynflare_config::{ConfigArguments, Environment};
-use dynflare_daemon::trigger::{Trigger, TriggerSender};
-use dynflare_edit::add::{AddAudience, AddOptions, Addition};
+use dynflare_daemon::trigger::TriggerSender;
+use dynflare_edit::EditError;
 use dynflare_edit::draft::{ConfigDraft, has_records_argument};
-use dynflare_edit::review::{AgreedEdit, Answers, Audience, Review, ReviewStep};
-use dynflare_edit::transaction::{self, TaskContext};
-use dynflare_edit::{EditError, removal};
 use dynflare_engine::round::Interrupt;
-use dynflare_messages::hint::Hint;
-use dynflare_messages::problem::Problem;
 use dynflare_net::http_server::ServerResponse;
-use dynflare_report::words::join_some;
 use dynflare_round_setup::open_adapters::OpenAdapters;
 use dynflare_web_pages::page::PageRoute;
 use maud::html;
@@ -41,16 +36,12 @@ pub(super) const ROUTES: [PageRoute; 8] = [
     PageRoute::Unlisted,
 ];
 
-/// The field that the server adds to a form once a saved account has turned out to be read-only.
-const NEW_ACCOUNT_FIELD: &str = "needs_new_account";
-
 /// The configuration to change, and the changes that wait for the user's answer.
 pub(super) struct TaskPages {
     environment: Environment,
     arguments: ConfigArguments,
-    questions: OpenQuestions,
+    pub(super) drafts: TaskDrafts,
     last_form: Option<AnsweredForm>,
-    pub(super) unsaved_forms: UnsavedForms,
     /// The sessions at the providers. Each request has its own runtime, so they end with it.
     adapters: OpenAdapters,
     confirmations: PendingConfirmations,
@@ -71,9 +62,8 @@ impl TaskPages {
         Self {
             environment: environment.clone(),
             arguments: arguments.clone(),
-            questions: OpenQuestions::default(),
+            drafts: TaskDrafts::default(),
             last_form: None,
-            unsaved_forms: UnsavedForms::default(),
             adapters: OpenAdapters::default(),
             confirmations,
             log,
@@ -108,24 +98,19 @@ impl TaskPages {
         self.adapters.close().await;
 
         result.unwrap_or_else(|error| {
-            let can_resume = page.is_submitted && !matches!(error, EditError::Incomplete(_));
             let title = match error {
                 EditError::Incomplete(_) => "The change is incomplete",
                 _ if page.is_submitted => NOT_CHANGED,
                 EditError::Invalid(_) => "This page needs a valid configuration",
                 _ => "This page is not available",
             };
-            let address = if can_resume {
-                self.unsaved_forms.keep(page.frame.route, &page.form)
-            } else {
-                page.return_address(PageRoute::Home.address()).to_owned()
-            };
+            let address = page.return_address(PageRoute::Home.address());
             let back = html! { p { a href=(address) { "Back" } } };
             page.respond_with_boxes(title, &error.problems(), &back)
         })
     }
 
-    fn open_draft(&self) -> Result<ConfigDraft, EditError> {
+    fn open_config(&self) -> Result<ConfigDraft, EditError> {
         let mut draft = ConfigDraft::open(&self.environment, &self.arguments)?;
         draft.is_for_browser = true;
         draft.adapters = self.adapters.clone();
@@ -145,260 +130,99 @@ impl TaskPages {
     }
 
     async fn try_answer(&mut self, page: &FormPage) -> Result<ServerResponse, EditError> {
-        let draft = self.open_draft()?;
-        if let Some(unsaved) = self.unsaved_forms.find(page) {
-            return self.show_unsaved(&draft, &unsaved);
+        if page.is_submitted && draft::is_part_of_task(page.frame.route, &page.form) {
+            return Box::pin(self.continue_task(page)).await;
         }
-
-        let result = match page.frame.route {
-            PageRoute::Add => self.add_names(&draft, page).await,
-            PageRoute::Confirm => Box::pin(self.answer_question(&draft, page)).await,
-            PageRoute::Reach => return reach::answer(&draft, page).await,
-            PageRoute::Unlisted if page.is_submitted => {
-                return self.review(follow_setting::change(draft, page)?, page).await;
-            }
-            PageRoute::Unlisted => return follow_setting::render(&draft, page).await,
-            _ if !page.is_submitted => return self.show_form(&draft, page, &[]),
-            PageRoute::Name if page.form.has("dismiss") => {
-                return self.review(name::dismiss_note(draft, page)?, page).await;
-            }
-            PageRoute::Notifications if page.form.has("test") => {
-                return notifications::test(&draft, page, &self.confirmations).await;
-            }
-            _ => self.change(draft.clone(), page).await,
-        };
-
-        // After an error that has changed nothing, the form is shown again.
-        match result {
-            Ok(_) => result,
-            Err(EditError::Incomplete(_)) => {
-                self.questions.close(page);
-                result
-            }
-            Err(error) => {
-                let page = page.after_error(&error);
-                self.show_form(&draft, &page, &error.with_line(NOT_CHANGED).problems())
-            }
-        }
-    }
-
-    /// The form with the answers of this page. For a question, that is the form before it.
-    fn show_form(
-        &self,
-        draft: &ConfigDraft,
-        page: &FormPage,
-        problems: &[Problem],
-    ) -> Result<ServerResponse, EditError> {
-        let origin = self.questions.origin(page);
-        let page = origin.as_ref().unwrap_or(page);
-        match page.frame.route {
-            PageRoute::Accounts => accounts::render(draft, page, problems),
-            PageRoute::Add => Ok(add::form_again(page, problems)),
-            PageRoute::Name => name::render(draft, page, problems),
-            PageRoute::Notifications => notifications::render(draft, page, problems),
-            _ => Ok(closed_question(page)),
-        }
-    }
-
-    /// Shows a form again that has had no effect.
-    fn show_unsaved(
-        &mut self,
-        draft: &ConfigDraft,
-        page: &FormPage,
-    ) -> Result<ServerResponse, EditError> {
-        // This notes the ticks of a question. Its task is prepared again.
-        self.questions.take(page);
-
-        let problem = Problem::error("nothing has been saved yet")
-            .with_hint("check your answers below, and try again");
-        self.show_form(draft, page, &[problem])
-    }
-
-    async fn change(
-        &mut self,
-        draft: ConfigDraft,
-        page: &FormPage,
-    ) -> Result<ServerResponse, EditError> {
-        let task = match page.frame.route {
-            PageRoute::Name => name::change(draft, page)?,
-            PageRoute::Accounts => accounts::change(draft, page).await?,
-            // Of the `ROUTES`, only the notifications are left.
-            _ => notifications::change(draft, page).await?,
-        };
-        self.review(task, page).await
-    }
-
-    async fn add_names(
-        &mut self,
-        draft: &ConfigDraft,
-        page: &FormPage,
-    ) -> Result<ServerResponse, EditError> {
-        // The user should not fill in forms that cannot be saved.
         if !page.is_submitted
-            && let Err(error) = draft.check_can_change()
+            && let Some((shown, earlier)) = self.drafts.open(&page.browser, &page.form)
         {
-            return Ok(page.respond(
-                "Hostnames cannot be added here",
-                &error.problems(),
-                &html! {},
-            ));
+            // The user has seen the result of the last form, so sending it again is a new attempt.
+            self.last_form = None;
+            return Ok(self.show_draft(&shown, &FormPage { earlier, ..page.clone() }));
         }
 
-        let needs_new_account = page.form.has(NEW_ACCOUNT_FIELD);
-        let accepted = self.questions.ticks(page).accepted;
-        let options = AddOptions { needs_new_account, accepted, ..AddOptions::default() };
-        let addition = match add::answer(draft.clone(), options, page).await {
-            Ok(addition) => addition,
-            Err(question) => return Ok(question),
-        };
-
-        let result = self.review_addition(addition, page).await;
-        self.try_new_account(result, draft, page).await
-    }
-
-    /// Continues with another account if a saved one may not write the hostnames of this form.
-    async fn try_new_account(
-        &mut self,
-        result: Result<ServerResponse, EditError>,
-        draft: &ConfigDraft,
-        page: &FormPage,
-    ) -> Result<ServerResponse, EditError> {
-        let is_refused = matches!(result, Err(EditError::NameNotAllowed(_)));
-        if !is_refused || page.frame.route != PageRoute::Add || page.form.has(NEW_ACCOUNT_FIELD) {
-            return result;
-        }
-
-        let mut page = page.clone();
-        page.form.set(NEW_ACCOUNT_FIELD, "true");
-        Box::pin(self.add_names(draft, &page)).await
-    }
-
-    async fn review(
-        &mut self,
-        task: PageTask,
-        page: &FormPage,
-    ) -> Result<ServerResponse, EditError> {
-        task.edit.draft.check_writable()?;
-        let review = Review::start(task.edit, Audience::Person).await?;
-        self.ask_or_finish(ReviewedTask { review, texts: task.texts }, page).await
-    }
-
-    async fn review_addition(
-        &mut self,
-        addition: Addition,
-        page: &FormPage,
-    ) -> Result<ServerResponse, EditError> {
-        addition.draft().check_writable()?;
-        let is_person = addition.audience == AddAudience::Person;
-        let audience = if is_person { Audience::Person } else { Audience::PipedAnswers };
-
-        let review = Review::of_addition(addition, audience).await?;
-        let texts = TaskTexts::new(PageRoute::Home.address());
-        self.ask_or_finish(ReviewedTask { review, texts }, page).await
-    }
-
-    /// Makes the change, unless the user must see or decide something first.
-    async fn ask_or_finish(
-        &mut self,
-        task: ReviewedTask,
-        page: &FormPage,
-    ) -> Result<ServerResponse, EditError> {
-        match task.heading() {
-            Some(heading) => Ok(self.questions.ask(&heading, task, page)),
-            None => self.finish(&task.review.accept()?, &task.texts, page).await,
-        }
-    }
-
-    async fn answer_question(
-        &mut self,
-        draft: &ConfigDraft,
-        page: &FormPage,
-    ) -> Result<ServerResponse, EditError> {
-        let Some(origin) = self.questions.origin(page) else { return Ok(closed_question(page)) };
-        // The browser repeats the answer if the user reloads the page with an error.
-        let Some(task) = self.questions.take(page) else {
-            return self.show_unsaved(draft, &origin);
-        };
-
-        let result = Box::pin(self.confirm(task, page)).await;
-        self.try_new_account(result, draft, &origin).await
-    }
-
-    async fn confirm(
-        &mut self,
-        ReviewedTask { review, texts }: ReviewedTask,
-        page: &FormPage,
-    ) -> Result<ServerResponse, EditError> {
-        review.edit().draft.check_unchanged()?;
-
-        // If a question needs an answer of its own, the page has no other button than that.
-        let answers =
-            Answers { agrees_to_publish: true, ..review_fields::read_answers(&review, &page.form) };
-        match Box::pin(review.answer(answers)).await? {
-            ReviewStep::Ask(review) => {
-                self.ask_or_finish(ReviewedTask { review: *review, texts }, page).await
+        let config = self.open_config()?;
+        match page.frame.route {
+            PageRoute::Reach => reach::answer(&config, page).await,
+            PageRoute::Unlisted => follow_setting::render(&config, page).await,
+            PageRoute::Notifications if page.is_submitted => {
+                notifications::test(&config, page, &self.confirmations).await
             }
-            ReviewStep::Agreed(agreed) => self.finish(&agreed, &texts, page).await,
+            // The user should not fill in forms that cannot be saved.
+            PageRoute::Add if let Err(error) = config.check_can_change() => {
+                Ok(page.respond("Hostnames cannot be added here", &error.problems(), &html! {}))
+            }
+            PageRoute::Add => Ok(add::first_page(page)),
+            _ => render_form(&config, page, &FormPrompt::default()),
         }
     }
 
-    /// Makes the change, and leads back to where it has started.
-    async fn finish(
-        &mut self,
-        agreed: &AgreedEdit,
-        texts: &TaskTexts,
-        page: &FormPage,
-    ) -> Result<ServerResponse, EditError> {
-        let edit = agreed.edit();
-        let planned = agreed.planned();
-        let lock = transaction::lock(&edit.draft).await?;
-        let checks = DaemonChecks::new(page);
-        let setup_link = follow_setting::link_after_setup(edit, page);
-        let context =
-            TaskContext { lock, interrupt: self.interrupt.clone(), after_saving: &|_| None };
-        let result = transaction::run(agreed, context).await?;
-        self.questions.close(page);
-
-        let has_changes = result.has_changed_config || planned.has_changes();
-        if has_changes && let Some(sender) = page.sender {
-            (self.log)(format!("page: change from {sender} ({})", edit.summary));
+    /// Takes a form, and leads to the result of its task or to the next page of its draft.
+    async fn continue_task(&self, page: &FormPage) -> Result<ServerResponse, EditError> {
+        let FormPage { browser, form, .. } = page;
+        if let Some(address) = form.get(CANCEL_FIELD) {
+            self.drafts.cancel(browser, form);
+            return Ok(layout::redirect(page_or_home(address)));
         }
 
-        // The next page must not show the state from before the change. A new configuration starts
-        // a check by itself.
-        if result.has_changed_config {
-            checks.wait_for_new_config().await;
-        } else if has_changes {
-            self.triggers.try_send(Trigger::Kick).ok();
-            checks.wait_for_next().await;
+        let attempt = match page.frame.route {
+            PageRoute::Confirm => self.drafts.take_answer(browser, form),
+            route => Some(self.drafts.take_form(browser, route, form)),
+        };
+        let Some(mut attempt) = attempt else { return Ok(questions::closed_question(page)) };
+
+        let content = match self.attempt(&mut attempt, page).await {
+            Ok(AttemptOutcome::Ask(content)) => content,
+            Ok(AttemptOutcome::Done(response)) => {
+                self.drafts.end(&attempt.draft_id);
+                return Ok(response);
+            }
+            Err(error @ EditError::Incomplete(_)) => {
+                self.drafts.end(&attempt.draft_id);
+                return Err(error);
+            }
+            // A daemon that stops cannot show a further page.
+            Err(error) if self.interrupt.is_set() => return Err(error),
+            Err(error) => DraftContent::Form(FormPrompt::after_error(error)),
+        };
+        Ok(layout::redirect(&self.drafts.add_page(attempt, content)))
+    }
+
+    /// Sends no request, and changes nothing.
+    fn show_draft(&self, shown: &DraftPage, page: &FormPage) -> ServerResponse {
+        let mut page = page.with_form(shown.answers.route, shown.answers.form.clone());
+        page.draft_page = Some(shown.id.clone());
+
+        let prompt = match &shown.content {
+            DraftContent::Question(task) => return questions::render(task, &page),
+            DraftContent::Form(prompt) => prompt,
+        };
+        if page.frame.route == PageRoute::Add {
+            return add::render(prompt, &page);
+        }
+        if let Some(response) = button_task::render(&page, &prompt.problems) {
+            return response;
         }
 
-        let emptied = removal::emptied_accounts(edit)?.into_iter().map(|account| {
-            Hint::from(format!(
-                "the account `{account}` has no hostnames left; you can remove it under Accounts"
-            ))
-        });
-        let details = html! {
-            (zone_fields::explanations(edit))
-            @if !result.lines.is_empty() {
-                details { summary { "Changes in DNS" } (layout::changes(&result.lines)) }
-            }
-            (zone_fields::warnings(edit))
-            @for note in result.notes.into_iter().chain(emptied) {
-                (page.frame.optional_advice(&note))
-            }
-            (setup_link)
-        };
-        let headline = match planned.remaining_proxy() {
-            _ if !has_changes => NOT_CHANGED.to_owned(),
-            Some(reason) => format!("Saved, but {reason}"),
-            None if result.kept_values.is_empty() => texts.confirmation(edit),
-            None => format!(
-                "{}, but DNS still has {}, which Dynflare does not manage",
-                texts.confirmation(edit),
-                join_some(&result.kept_values)
-            ),
-        };
-        Ok(self.confirmations.redirect(&texts.return_address, &headline, &details))
+        // The other forms need a valid configuration.
+        page.has_rejected_secrets = prompt.has_rejected_secrets;
+        let form = self.open_config().and_then(|config| render_form(&config, &page, prompt));
+        form.unwrap_or_else(|error| {
+            let back = html! { p { a href=(shown.address()) { "Back to the form" } } };
+            page.respond_with_boxes(NOT_CHANGED, &error.problems(), &back)
+        })
+    }
+}
+
+fn render_form(
+    config: &ConfigDraft,
+    page: &FormPage,
+    prompt: &FormPrompt,
+) -> Result<ServerResponse, EditError> {
+    match page.frame.route {
+        PageRoute::Accounts => accounts::render(config, page, &prompt.problems),
+        PageRoute::Name => name::render(config, page, &prompt.problems),
+        PageRoute::Notifications => notifications::render(config, page, &prompt.problems),
+        _ => Ok(questions::closed_question(page)),
     }
 }

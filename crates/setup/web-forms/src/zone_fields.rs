@@ -1,14 +1,15 @@
 //! The fields for the other hostnames of a zone, and for the proxy of new hostnames.
 
+use crate::draft::input::marker;
 use crate::form::FormData;
-use crate::layout::{self, EarlierTicks, FormPage, choice};
+use crate::layout::{self, FormPage, question_choice};
 use dynflare_core::name::DomainName;
 use dynflare_edit::add::questions::{
     AddAnswers, AddQuestions, FOLLOW_WARNING, OfferedName, PROXY_EXPLANATION, ProxyQuestion,
 };
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_net::text::idn::to_unicode;
-use dynflare_web_pages::page::{GUIDED_FIELD, PageRoute, hidden, prose};
+use dynflare_web_pages::page::{GUIDED_FIELD, hidden, prose};
 use maud::{Html, html};
 
 /// The checkbox that adds an offered hostname. Its value is that hostname.
@@ -36,7 +37,7 @@ pub(super) fn render(
     html! {
         (warnings(edit))
         (hidden(GUIDED_FIELD, "true"))
-        @if let Some(questions) = questions { (question_fields(questions, page)) }
+        (question_fields(questions, page))
     }
 }
 
@@ -49,37 +50,67 @@ pub(super) fn explanations(edit: &PreparedEdit) -> Html {
 /// the first button, so that one only takes the hostnames that the user sees ticked, and
 /// [needs at least one](lacks_answer).
 ///
-/// After an error, the ticks show what the user has decided, even if that is none of them.
-pub fn submit_buttons(questions: Option<&AddQuestions>, label: &str, page: &FormPage) -> Html {
-    let is_open = |questions: &AddQuestions| {
-        let has_offer = !questions.offered.is_empty() && questions.offer_default.is_none();
-        has_offer && !has_declined_all(questions, page)
+/// If the user has answered the offer before, the first button repeats that answer.
+pub(super) fn submit_buttons(
+    questions: Option<&AddQuestions>,
+    label: &str,
+    page: &FormPage,
+) -> Html {
+    let Some(questions) = questions.filter(|one| !one.offered.is_empty()) else {
+        return html! { button.primary { (label) } };
     };
-    html! {
-        @if questions.is_some_and(is_open) {
-            button.primary name=(SELECTION_FIELD) value=(ONLY_TICKED) { "Update the ticked ones" }
-            button.secondary name=(SELECTION_FIELD) value=(ALL_OFFERED) { "Update all" }
-            button.secondary name=(SELECTION_FIELD) value=(NONE_OFFERED) { "None of them" }
-        } @else {
-            button.primary { (label) }
-        }
-        @if questions.is_some_and(|one| !one.offered.is_empty() && one.offers_following) {
-            button.secondary name=(SELECTION_FIELD) value=(FUTURE_SITES) {
+
+    let is_open = questions.offer_default.is_none() && !has_declined_all(questions, page);
+    let has_chosen_future = has_chosen_future(questions, page);
+    let future = |class| {
+        html! {
+            button class=(class) name=(SELECTION_FIELD) value=(FUTURE_SITES) {
                 "Update all, and future sites too"
             }
         }
+    };
+    let class = if has_chosen_future { "secondary" } else { "primary" };
+
+    html! {
+        @if has_chosen_future { (future("primary")) }
+        @if is_open {
+            button class=(class) name=(SELECTION_FIELD) value=(ONLY_TICKED) {
+                "Update the ticked ones"
+            }
+            button.secondary name=(SELECTION_FIELD) value=(ALL_OFFERED) { "Update all" }
+            button.secondary name=(SELECTION_FIELD) value=(NONE_OFFERED) { "None of them" }
+        } @else {
+            button class=(class) { (label) }
+        }
+        @if questions.offers_following && !has_chosen_future { (future("secondary")) }
     }
 }
 
+fn has_chosen_future(questions: &AddQuestions, page: &FormPage) -> bool {
+    let earlier = page.earlier.answer_to(SELECTION_FIELD);
+    questions.offers_following
+        && earlier.is_some_and(|form| form.text(SELECTION_FIELD) == FUTURE_SITES)
+}
+
 fn has_declined_all(questions: &AddQuestions, page: &FormPage) -> bool {
-    let is_declined = |offered: &OfferedName| {
-        page.earlier_ticks.get(OFFERED_FIELD, offered.name().as_str()) == Some(false)
-    };
-    if is_shown_again(page) {
-        page.form.text(SELECTION_FIELD) == NONE_OFFERED
-    } else {
-        questions.offered.iter().all(is_declined)
-    }
+    let is_declined = |offered| earlier_selection(offered, page) == Some(false);
+    questions.offered.iter().all(is_declined) && !has_ticked_nothing(questions, page)
+}
+
+/// Whether the latest answer to the offer was incomplete.
+fn has_ticked_nothing(questions: &AddQuestions, page: &FormPage) -> bool {
+    page.earlier.answer_to(SELECTION_FIELD).is_some_and(|form| lacks_selection(questions, form))
+}
+
+/// Whether the user has accepted an offered hostname. `None` if they have not seen it.
+fn earlier_selection(offered: &OfferedName, page: &FormPage) -> Option<bool> {
+    let form = page.earlier.answer_to(&subject(OFFERED_FIELD, offered.name()))?;
+    Some(is_selected(offered.name(), form))
+}
+
+/// Identifies the choice about one hostname in all questions of a task.
+fn subject(field: &str, name: &DomainName) -> String {
+    format!("{field} {name}")
 }
 
 /// Whether a question without a default is still open, so that the form must be shown again.
@@ -99,12 +130,17 @@ fn uses_proxy(question: &ProxyQuestion, form: &FormData) -> Option<bool> {
     form.text(&proxy_choice_field(question)).parse().ok()
 }
 
-/// What the user has chosen before this form is shown.
-fn earlier_proxy_choice(question: &ProxyQuestion, page: &FormPage) -> Option<bool> {
-    if is_shown_again(page) {
-        return uses_proxy(question, &page.form);
+/// The latest form with this question. One with a default differs from one without.
+fn earlier_proxy_answer<'p>(question: &ProxyQuestion, page: &'p FormPage) -> Option<&'p FormData> {
+    page.earlier.answer_to(&proxy_subject(question))
+}
+
+fn proxy_subject(question: &ProxyQuestion) -> String {
+    if question.has_default() {
+        subject(PROXY_FIELD, &question.name)
+    } else {
+        proxy_choice_field(question)
     }
-    page.earlier_ticks.get(PROXY_FIELD, question.name.as_str())
 }
 
 fn proxy_choice_field(question: &ProxyQuestion) -> String {
@@ -119,23 +155,25 @@ fn lacks_selection(questions: &AddQuestions, form: &FormData) -> bool {
         && read_answers(questions, form).selected.is_empty()
 }
 
-/// Whether the request has the user's answers to the form that is now shown again.
-pub(super) fn is_shown_again(page: &FormPage) -> bool {
-    page.is_submitted && page.frame.route != PageRoute::Add
+fn is_selected(name: &DomainName, form: &FormData) -> bool {
+    match form.text(SELECTION_FIELD) {
+        ALL_OFFERED | FUTURE_SITES => true,
+        NONE_OFFERED => false,
+        _ => form.has_value(OFFERED_FIELD, name.as_str()),
+    }
+}
+
+/// The offered hostnames that a submitted form accepts.
+pub(super) fn accepted_names(questions: &AddQuestions, form: &FormData) -> Vec<OfferedName> {
+    questions.offered.iter().filter(|offered| is_selected(offered.name(), form)).cloned().collect()
 }
 
 /// The answers in a submitted form.
 pub(super) fn read_answers(questions: &AddQuestions, form: &FormData) -> AddAnswers {
-    let is_selected = |name: &DomainName| match form.text(SELECTION_FIELD) {
-        ALL_OFFERED | FUTURE_SITES => true,
-        NONE_OFFERED => false,
-        _ => form.has_value(OFFERED_FIELD, name.as_str()),
-    };
-
     let lets_future_sites_follow = form.text(SELECTION_FIELD) == FUTURE_SITES;
     let mut answers = AddAnswers { lets_future_sites_follow, ..AddAnswers::default() };
     for name in questions.offered.iter().map(OfferedName::name) {
-        if is_selected(name) {
+        if is_selected(name, form) {
             answers.selected.insert(name.clone());
         }
     }
@@ -143,42 +181,6 @@ pub(super) fn read_answers(questions: &AddQuestions, form: &FormData) -> AddAnsw
         if uses_proxy(question, form) == Some(false) {
             answers.without_proxy.insert(question.name.clone());
         }
-    }
-    answers
-}
-
-/// Notes the answers in a submitted form, in case the change fails.
-pub(super) fn note_ticks(questions: &AddQuestions, form: &FormData, ticks: &mut EarlierTicks) {
-    let answers = read_answers(questions, form);
-    for name in questions.offered.iter().map(OfferedName::name) {
-        ticks.note(OFFERED_FIELD, name.as_str(), answers.selected.contains(name));
-    }
-    ticks.accepted.clone_from(&questions.offered);
-    ticks.accepted.retain(|offered| answers.selected.contains(offered.name()));
-
-    for question in &questions.proxies {
-        if let Some(is_on) = uses_proxy(question, form) {
-            ticks.note(PROXY_FIELD, question.name.as_str(), is_on);
-        }
-    }
-}
-
-/// The preselected answers, except where the user has decided before a failure.
-fn initial_answers(questions: &AddQuestions, ticks: &EarlierTicks) -> AddAnswers {
-    let mut answers = questions.preselected_answers();
-    for name in questions.offered.iter().map(OfferedName::name) {
-        match ticks.get(OFFERED_FIELD, name.as_str()) {
-            Some(true) => answers.selected.insert(name.clone()),
-            Some(false) => answers.selected.remove(name),
-            None => continue,
-        };
-    }
-    for name in questions.proxies.iter().map(|question| &question.name) {
-        match ticks.get(PROXY_FIELD, name.as_str()) {
-            Some(true) => answers.without_proxy.remove(name),
-            Some(false) => answers.without_proxy.insert(name.clone()),
-            None => continue,
-        };
     }
     answers
 }
@@ -195,23 +197,22 @@ pub(super) fn warnings(edit: &PreparedEdit) -> Html {
     }
 }
 
-fn question_fields(questions: &AddQuestions, page: &FormPage) -> Html {
-    // A form that is shown again keeps the user's answers.
-    let answers = if is_shown_again(page) {
-        read_answers(questions, &page.form)
-    } else {
-        initial_answers(questions, &page.earlier_ticks)
-    };
-
+/// Each field has the user's latest answer, or else its default.
+pub(super) fn question_fields(questions: Option<&AddQuestions>, page: &FormPage) -> Html {
+    let Some(questions) = questions else { return html! {} };
     html! {
-        @if !questions.proxies.is_empty() { (proxy_fields(questions, &answers, page)) }
-        @if !questions.offered.is_empty() { (offered_fields(questions, &answers, &page.form)) }
+        @if !questions.proxies.is_empty() { (proxy_fields(questions, page)) }
+        @if !questions.offered.is_empty() { (offered_fields(questions, page)) }
     }
 }
 
-fn proxy_fields(questions: &AddQuestions, answers: &AddAnswers, page: &FormPage) -> Html {
+fn proxy_fields(questions: &AddQuestions, page: &FormPage) -> Html {
+    let was_left_open = |question| {
+        earlier_proxy_answer(question, page)
+            .is_some_and(|form| uses_proxy(question, form).is_none())
+    };
     html! {
-        @if is_shown_again(page) && lacks_proxy_choice(questions, &page.form) {
+        @if questions.proxies.iter().any(was_left_open) {
             (answer_request(
                 "proxy-choice",
                 "a question about the proxy is still open",
@@ -223,16 +224,20 @@ fn proxy_fields(questions: &AddQuestions, answers: &AddAnswers, page: &FormPage)
             p.quiet { (PROXY_EXPLANATION) " Without it, your address becomes public." }
             @for proxy in &questions.proxies {
                 @let name = proxy.name.as_str();
+                @let form = earlier_proxy_answer(proxy, page);
+                @let earlier = form.and_then(|form| uses_proxy(proxy, form));
+                (marker(&proxy_subject(proxy), PROXY_FIELD))
                 @if proxy.has_default() {
                     @let label = format!("Use the proxy for {}", to_unicode(name));
-                    @let is_checked = !answers.without_proxy.contains(&proxy.name);
-                    (choice("checkbox", PROXY_FIELD, name, is_checked, &label))
+                    @let is_checked = earlier.unwrap_or(true);
+                    (question_choice("checkbox", PROXY_FIELD, name, is_checked, &label))
                 } @else {
                     @let field = proxy_choice_field(proxy);
-                    @let answer = earlier_proxy_choice(proxy, page).map(|is_on| is_on.to_string());
+                    @let answer = earlier.map(|is_on| is_on.to_string());
                     @for (value, text) in PROXY_CHOICES {
                         @let label = format!("{text} for {}", to_unicode(name));
-                        (choice("radio", &field, value, answer.as_deref() == Some(value), &label))
+                        @let is_checked = answer.as_deref() == Some(value);
+                        (question_choice("radio", &field, value, is_checked, &label))
                     }
                 }
                 @for remark in proxy.remarks() { p.quiet { (remark) } }
@@ -241,9 +246,15 @@ fn proxy_fields(questions: &AddQuestions, answers: &AddAnswers, page: &FormPage)
     }
 }
 
-fn offered_fields(questions: &AddQuestions, answers: &AddAnswers, form: &FormData) -> Html {
+fn offered_fields(questions: &AddQuestions, page: &FormPage) -> Html {
+    // That button takes all hostnames, so they are all ticked while Enter would press it.
+    let takes_all = has_chosen_future(questions, page);
+    let is_ticked = |offered: &OfferedName| {
+        takes_all || earlier_selection(offered, page).unwrap_or(offered.is_preselected)
+    };
     html! {
-        @if lacks_selection(questions, form) {
+        (marker(SELECTION_FIELD, SELECTION_FIELD))
+        @if has_ticked_nothing(questions, page) {
             (answer_request(
                 "selection",
                 "none of the hostnames below is ticked",
@@ -256,8 +267,10 @@ fn offered_fields(questions: &AddQuestions, answers: &AddAnswers, form: &FormDat
             div.fields {
                 @for offered in &questions.offered {
                     @let name = offered.name();
-                    @let is_checked = answers.selected.contains(name);
-                    (choice("checkbox", OFFERED_FIELD, name.as_str(), is_checked, &offered.label()))
+                    @let is_checked = is_ticked(offered);
+                    (marker(&subject(OFFERED_FIELD, name), OFFERED_FIELD))
+                    @let label = offered.label();
+                    (question_choice("checkbox", OFFERED_FIELD, name.as_str(), is_checked, &label))
                 }
             }
             @if questions.offers_following {

@@ -24,15 +24,11 @@ impl HtmlForm {
         let mut forms = page.split("<form").skip(1).filter_map(|rest| rest.split("</form>").next());
         let form = forms.find(|form| form.contains(&button_end))?;
 
-        // The tests repair a rejected token at the provider, so the user asks for another attempt.
-        let retries_secrets = form.contains("try the same value again");
-
         let mut fields = Vec::new();
         for tag in form.split("<input").skip(1).filter_map(|rest| rest.split('>').next()) {
             let is_choice = matches!(attribute(tag, "type")?.as_str(), "checkbox" | "radio");
             let name = attribute(tag, "name")?;
-            let is_ticked =
-                tag.ends_with(" checked") || (retries_secrets && name.starts_with("kept."));
+            let is_ticked = tag.ends_with(" checked");
             fields.push(Field {
                 name,
                 value: attribute(tag, "value").unwrap_or_default(),

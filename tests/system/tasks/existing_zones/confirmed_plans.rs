@@ -330,7 +330,7 @@ fn is_own(record: &FakeRecord) -> bool {
 /// The name and the value of each checkbox.
 fn checkboxes(page: &Response) -> Vec<(&str, &str)> {
     let mut boxes = Vec::new();
-    for tag in page.body.split("<input type=\"checkbox\" name=\"").skip(1) {
+    for tag in page.body.split(" type=\"checkbox\" name=\"").skip(1) {
         let (name, rest) = tag.split_once("\" value=\"").expect("a name");
         boxes.push((name, rest.split('"').next().unwrap_or_default()));
     }

@@ -4,6 +4,7 @@
 use super::answers::{OPEN_OFFER, at_terminal};
 use super::owner::{ZoneOwner, default_answers, proxy_choices};
 use crate::support::configured_user::assert_says;
+use dynflare_testkit::dyndns2::FakeDyndns2;
 use dynflare_testkit::home_zones::value;
 
 const OPEN_QUESTION: &str = "and make the address public? [y/n]: ";
@@ -157,5 +158,34 @@ async fn the_web_ui_saves_nothing_until_the_user_has_chosen() {
         let answers = format!("{}&use_proxy.new.example.org={uses_proxy}", default_answers(&again));
         visitor.submit(&again, "/confirm", &answers).await.shows(&["Added new.example.org"]);
         assert_eq!(owner.zone(), expected);
+    }
+}
+
+#[dynflare_testkit::test]
+async fn a_direct_hostname_at_another_provider_does_not_save_the_question() {
+    let Some(owner) = at_terminal("@=OLD4+").await else { return };
+    let server = FakeDyndns2::start("Basic bWU6bWFkZS11cA==", &["router.example.com"]).await;
+    let account = format!(
+        "[providers.noip]\nbase_url = '{}'\nusername = 'me'\npassword = 'made-up'\n",
+        server.base()
+    );
+    owner.lab.folder.file("dynflare.toml", &(owner.config() + &account));
+    owner.list("'noip:auto:A:router.example.com'");
+    owner.run("update").await.exits(0);
+
+    owner.talk("add cloudflare:vpn.example.org", &[(OPEN_QUESTION, "n")], 0).await;
+    assert_eq!(owner.zone(), "@=OLD4+ vpn=4+");
+}
+
+#[dynflare_testkit::test]
+async fn a_no_leaves_out_the_offered_hostname_that_would_reveal_the_address() {
+    for (answer, expected) in [("n", "@=4+ ftp=VPS www=4+"), ("y", "@=4+ ftp=4 www=4+")] {
+        let Some(owner) = at_terminal("@=VPS+ ftp=VPS www=VPS+").await else { return };
+        let steps = [(OPEN_OFFER, "y"), ("Continue? [y/N]: ", "y"), (OPEN_QUESTION, answer)];
+        let shown = owner.talk("add example.org", &steps, 0).await;
+
+        assert!(shown.contains("Enter n to continue without ftp.example.org"), "{shown}");
+        assert_eq!(owner.zone(), expected);
+        assert_eq!(owner.config().contains("ftp"), answer == "y", "{}", owner.config());
     }
 }

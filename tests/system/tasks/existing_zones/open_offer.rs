@@ -56,7 +56,7 @@ async fn the_web_ui_keeps_the_other_answers_when_it_shows_the_offer_again() {
     let answers = answers.replace("&shorten_ttl=true", "&update=ticked");
     let again = visitor.submit(&offer, "/confirm", &answers).await;
     again.shows(&[NOTHING_TICKED, "Shorten the TTL"]);
-    assert!(!default_answers(&again).contains("shorten_ttl"), "{}", again.body);
+    assert!(!default_answers(&again).contains("shorten_ttl="), "{}", again.body);
     assert_eq!(owner.zone(), "@=VPS mail=VPS");
 }
 

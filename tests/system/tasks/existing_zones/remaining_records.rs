@@ -80,3 +80,16 @@ async fn a_script_reads_each_remark_about_a_wildcard_once() {
     assert!(warnings[0].contains("will no longer point to"), "{added:?}");
     assert!(warnings[1].contains("will no longer use Cloudflare's proxy"), "{added:?}");
 }
+
+#[dynflare_testkit::test]
+async fn a_deletion_names_an_unlisted_record_but_not_one_that_is_still_updated() {
+    let owner = ZoneOwner::new("home=4,VPS6 nas=4,6").await;
+    owner.list("'cloudflare:example.org:A:home', 'cloudflare:example.org:A+AAAA:nas'");
+    owner.run("update").await.exits(0);
+
+    let removed = owner.run("remove home.example.org --delete-records").await.exits(0);
+    assert_says(&removed, "home.example.org AAAA: 2001:db8:5::4 stays, because");
+    let narrowed = owner.run("set nas.example.org type=A --yes").await.exits(0);
+    assert!(!narrowed.text().contains("stays, because"), "{narrowed:?}");
+    assert_eq!(owner.zone(), "home=VPS6 nas=4");
+}

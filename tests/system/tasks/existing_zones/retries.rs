@@ -4,6 +4,7 @@
 use super::answers::{OPEN_OFFER, at_terminal};
 use super::open_offer::NOTHING_TICKED;
 use super::owner::{ZoneOwner, default_answers};
+use dynflare_testkit::cloudflare::ScriptedFailure;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -83,18 +84,20 @@ async fn the_web_ui_keeps_none_of_them_and_a_tick_that_was_changed_after_going_b
     let offer = visitor.submit(&first, "/add", TYPED).await;
     let answers = default_answers(&offer);
 
-    // A changed file makes the answer fail.
-    owner.lab.folder.file("dynflare.toml", &format!("# my comment\n{}", owner.config()));
+    let cloudflare = &owner.lab.cloudflare;
+    cloudflare.fail_all(Some(ScriptedFailure::html(502, "Bad Gateway")));
     let failed = visitor.submit(&offer, "/confirm", &format!("{answers}&update=none")).await;
+    cloudflare.fail_all(None);
     let again = visitor.submit(&failed, "/add", TYPED).await;
     assert!(!again.body.contains("Update the ticked ones"), "{}", again.body);
     assert!(!again.body.contains(NOTHING_TICKED));
 
-    owner.lab.folder.file("dynflare.toml", &format!("# another comment\n{}", owner.config()));
+    cloudflare.fail_all(Some(ScriptedFailure::html(502, "Bad Gateway")));
     let answers = default_answers(&again);
     visitor.submit(&again, "/confirm", &answers).await;
     let failed = visitor.submit(&again, "/confirm", &format!("{answers}&also=example.net")).await;
 
+    cloudflare.fail_all(None);
     let ticks = default_answers(&visitor.submit(&failed, "/add", TYPED).await);
     assert!(ticks.contains("also=example.net") && !ticks.contains("also=mail"), "{ticks}");
 }

@@ -42,6 +42,11 @@ impl Addition {
         &self.typed.draft
     }
 
+    /// Whether a listing has failed, so that the questions may lack hostnames.
+    pub fn has_unread_zones(&self) -> bool {
+        !self.facts.unread_zones.is_empty() || self.facts.further_zones.has_failed()
+    }
+
     /// Adds things that the user should know afterwards.
     pub fn note_all(&mut self, notes: impl IntoIterator<Item = impl Into<Hint>>) {
         self.typed.note_all(notes);

@@ -9,6 +9,7 @@ use crate::file_edit::FileEdit;
 use crate::prepared::{NamedRecord, PreparedEdit};
 use crate::unlisted_names::UnlistedName;
 use dynflare_config::RecordSelector;
+use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RrSetKey};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -123,7 +124,34 @@ fn add_further_entries(names: &[&UnlistedName], edit: &mut PreparedEdit) -> Resu
         }
         edit.apply(&FileEdit::AddEntry(unlisted.head(), unlisted.options()))?;
     }
+    summarize_entries(edit)
+}
 
+/// Takes offered hostnames out of the change again, after the user has seen what they would reveal.
+pub(crate) fn leave_out(
+    names: &BTreeSet<DomainName>,
+    edit: &mut PreparedEdit,
+) -> Result<(), EditError> {
+    let is_left_out = |key: &AccountRrSetKey, named: &mut NamedRecord| {
+        named.was_offered && names.contains(&key.key.name)
+    };
+    let keys: BTreeSet<_> = edit.named.extract_if(.., is_left_out).map(|(key, _)| key).collect();
+
+    let settings = edit.draft.settings_without_secrets()?;
+    let records = settings.all_records().filter(|one| keys.contains(&one.account_rrset_key()));
+    edit.apply(&FileEdit::RemoveRecords(records.map(|one| one.text.clone()).collect()))?;
+
+    for note in names.iter().filter_map(|name| edit.notes_of_offer.get(name)) {
+        edit.notes.retain(|other| other != note);
+    }
+    edit.note(format!(
+        "left out {}, which would have made your IP address public",
+        list_names(names)
+    ));
+    summarize_entries(edit)
+}
+
+fn summarize_entries(edit: &mut PreparedEdit) -> Result<(), EditError> {
     let added = edit.named.iter().filter(|(_, named)| named.is_new_entry);
     edit.summary.replace_names(list_names(added.map(|(key, _)| &key.key.name)));
     edit.draft.check_valid()

@@ -65,8 +65,8 @@ impl FactSources<'_> {
         };
 
         let mut visibility = AddressVisibility::of_zones(listings.iter().map(|one| &one.zone));
-        visibility.add_listed(self.before, &state);
-        visibility.add_planned(self.events);
+        visibility.add_listed(self.before, &state, &self.edit.draft);
+        visibility.add_planned(self.events, &self.edit.draft);
 
         let mut addresses = OwnAddresses::of_round(self.events);
         let (in_use, new_zones): (Vec<_>, Vec<_>) = listings
@@ -128,7 +128,13 @@ impl FactSources<'_> {
         let missing = accepted.filter(|one| {
             !known.contains(&one.name) && self.edit.draft.provider_of(&one.account).is_some()
         });
-        unlisted.extend(missing.cloned());
+        for earlier in missing {
+            let mut listings = new_zones.iter().chain(in_use);
+            match listings.find(|listing| *listing.zone.name() == earlier.zone) {
+                Some(listing) => unlisted.extend(earlier.as_listed_in(listing, &addresses.current)),
+                None => unlisted.push(earlier.clone()),
+            }
+        }
         unlisted
     }
 
@@ -240,7 +246,8 @@ impl FactSources<'_> {
                 record.has_public_address && record.content == RecordContent::OtherAddress
             });
 
-            let may_be_asked = is_person && (may_need_proxy || may_lose_ipv4 || replaces_address);
+            let has_offer = replaces_address || !self.options.accepted.is_empty();
+            let may_be_asked = is_person && (may_need_proxy || may_lose_ipv4 || has_offer);
             if hostname.is_first_in_zone || may_be_asked {
                 keys.extend(hostname.planned_types().into_iter().map(|rtype| hostname.key(rtype)));
             }

@@ -62,7 +62,12 @@ pub(super) fn add(decision: &AddDecision<'_>, edit: &mut PreparedEdit) -> Result
         }
     }
 
-    edit.note_all(decision.further.iter().copied().filter_map(long_ttl));
+    for unlisted in &decision.further {
+        if let Some(note) = long_ttl(unlisted) {
+            edit.note(note.clone());
+            edit.notes_of_offer.insert(unlisted.name.clone(), note);
+        }
+    }
     Ok(())
 }
 
@@ -129,28 +134,39 @@ fn unread_zone(zone: &DomainName, cause: &str) -> Problem {
     Problem::warning(title).with_cause(cause).with_hint(hint)
 }
 
-/// The notes about the further zones that were not searched.
-pub(super) fn incomplete_search(search: &FurtherZones, cleaner: &Cleaner) -> Vec<String> {
-    let failure = |subject: &str, fault| {
-        format!(
-            "cannot list {subject}: {}; run `dynflare doctor` later, to see whether other \
-             hostnames have your IP address",
-            fault_cause(fault, cleaner)
-        )
-    };
+/// Says which further zones were not searched. They are only offered with an account's first
+/// hostname, so a browser gets a warning, whose page lets the user try again before the change.
+pub(super) fn add_incomplete_search(
+    search: &FurtherZones,
+    cleaner: &Cleaner,
+    edit: &mut PreparedEdit,
+) {
+    let zones = search.errors.iter();
+    let mut failures =
+        zones.map(|error| (format!("the hostnames of {}", error.zone), &error.fault)).collect_vec();
+    failures
+        .extend(search.account_faults.iter().map(|fault| ("your other domains".to_owned(), fault)));
 
-    let mut notes = Vec::new();
-    for error in &search.errors {
-        notes.push(failure(&format!("the hostnames of {}", error.zone), &error.fault));
+    for (subject, fault) in failures {
+        let title = format!("cannot list {subject}");
+        let cause = fault_cause(fault, cleaner);
+        if edit.draft.is_for_browser {
+            let hint = "check at Cloudflare whether other hostnames have your IP address";
+            edit.warnings.push(Problem::warning(title).with_cause(cause).with_hint(hint));
+        } else {
+            edit.note(format!(
+                "{title}: {cause}; run `dynflare doctor` later, to see whether other hostnames \
+                 have your IP address"
+            ));
+        }
     }
-    notes.extend(search.account_faults.iter().map(|fault| failure("your other domains", fault)));
+
     if search.has_too_many_zones {
-        notes.push(format!(
+        edit.note(format!(
             "your other domains were not searched, because your account has more than \
              {MAX_ZONES}; if some of their hostnames have your IP address, add those, too"
         ));
     }
-    notes
 }
 
 /// A selected hostname keeps its TTL, so the user must know if that delays each change.

@@ -8,7 +8,7 @@
 //! | [may be the first](AddressVisibility) to show the address | is asked | | |
 
 use crate::EditError;
-use crate::address_visibility::{AddressVisibility, connection_addresses};
+use crate::address_visibility::{AddressVisibility, connection_addresses, offers_proxy};
 use crate::concerns::{ConcernKind, NameConcern};
 use crate::entries::list_names;
 use crate::entry_parts::{EntryEdit, EntryOptions};
@@ -22,7 +22,6 @@ use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::record::zone::{RevealedAddress, has_proxy};
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_messages::problem::Problem;
-use dynflare_provider::registry::AttributeKind;
 use dynflare_report::revealed_address::{OptionPlace, explain_refusal};
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
@@ -112,6 +111,13 @@ impl RevealedNames {
         if edits.is_empty() { Ok(()) } else { edit.apply(&FileEdit::ChangeEntries(edits)) }
     }
 
+    /// Those that the user has accepted from an offer, and can therefore leave out.
+    pub(super) fn offered_in(&self, edit: &PreparedEdit) -> BTreeSet<DomainName> {
+        let offered = edit.named.iter().filter(|(_, named)| named.was_offered);
+        let names = offered.map(|(key, _)| &key.key.name);
+        names.filter(|name| self.names.contains(*name)).cloned().collect()
+    }
+
     /// The hostnames, for a question.
     pub fn list(&self) -> String {
         list_names(&self.names)
@@ -166,8 +172,8 @@ fn first_direct_records<'e>(
     let zones = edit.zone_listings.zones();
 
     let mut visibility = AddressVisibility::of_zones(zones.iter().map(AsRef::as_ref));
-    visibility.add_listed(&settings, &edit.saved_state()?);
-    visibility.add_planned(plan.iter().copied());
+    visibility.add_listed(&settings, &edit.saved_state()?, &edit.draft);
+    visibility.add_planned(plan.iter().copied(), &edit.draft);
 
     let addresses = plan.iter().flat_map(|event| connection_addresses(event)).collect();
     if !visibility.may_hide(&addresses) {
@@ -175,10 +181,9 @@ fn first_direct_records<'e>(
     }
 
     let becomes_direct = |event: &&RecordEvent| {
-        let provider = edit.draft.provider_of(&event.account);
         event.outcome.is_pending()
             && edit.named.contains_key(&event.account_rrset_key())
-            && provider.is_some_and(|info| info.supports(AttributeKind::Proxied))
+            && offers_proxy(&edit.draft, &event.account)
             && !connection_addresses(event).is_empty()
             && event.planned_addresses().proxy.is_none()
             && event.is_proxied() != Some(true)

@@ -6,7 +6,9 @@ use dynflare_edit::EditError;
 use dynflare_edit::concerns::NameConcern;
 use dynflare_edit::plan::DnsEffect;
 use dynflare_edit::prepared::PreparedEdit;
-use dynflare_edit::review::{AgreedEdit, Answers, Audience, Question, Review, ReviewStep};
+use dynflare_edit::review::{
+    AgreedEdit, Answers, Audience, Question, RevealedNames, Review, ReviewStep,
+};
 use dynflare_messages::problem::{Problem, ProblemLevel};
 use dynflare_report::block::plain_text;
 use std::collections::BTreeSet;
@@ -126,11 +128,22 @@ impl TerminalSession<'_> {
 
     /// Asks each question, and makes each offer.
     async fn ask(&self, review: &Review) -> Result<Answers, EditError> {
+        let mut answers = Answers { agrees_to_publish: true, ..Answers::default() };
         for question in review.questions() {
-            self.require_consent(&question, review.audience()).await?;
+            if let Question::Reveal(names) = &question
+                && let Some(offered) = review.revealing_offer()
+            {
+                self.say(&question.statement());
+                let advice = format!(
+                    "Enter n to continue without {offered}, or y for a VPN, SSH, mail or games."
+                );
+                self.say(&advice);
+                answers.leaves_out_offered = !self.ask_to_reveal(names, &advice).await?;
+            } else {
+                self.require_consent(&question, review.audience()).await?;
+            }
         }
 
-        let mut answers = Answers { agrees_to_publish: true, ..Answers::default() };
         if review.failure().is_none() {
             answers.deletions = offer_deletions(review).await?;
             answers.shortens_ttls = self.offer_shorter_ttls(review.edit()).await?;
@@ -153,9 +166,8 @@ impl TerminalSession<'_> {
             }
             Question::Reveal(names) if audience == Audience::Person => {
                 self.say(&question.statement());
-                let text = format!("Update {}, and make the address public?", names.list());
                 let advice = "Enter y for a VPN, SSH, mail or games, or n to cancel.";
-                let agrees = self.ask_without_default(&text, advice).await?;
+                let agrees = self.ask_to_reveal(names, advice).await?;
                 if agrees { Ok(()) } else { Err(EditError::Cancelled) }
             }
             Question::Reveal(_) => {
@@ -164,6 +176,11 @@ impl TerminalSession<'_> {
             }
             _ => require_yes(&format!("{} Continue?", question.statement())).await,
         }
+    }
+
+    async fn ask_to_reveal(&self, names: &RevealedNames, advice: &str) -> Result<bool, EditError> {
+        let text = format!("Update {}, and make the address public?", names.list());
+        self.ask_without_default(&text, advice).await
     }
 
     /// Repeats a question until the answer is yes or no.

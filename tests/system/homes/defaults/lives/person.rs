@@ -4,7 +4,6 @@
 
 pub(super) mod choices;
 pub(super) mod errand;
-mod page;
 mod result;
 mod terminal;
 mod web_ui;

@@ -18,7 +18,7 @@ use dynflare_net::http_server::ServerResponse;
 use dynflare_provider::registry::FieldVisibility;
 use dynflare_report::words::capitalize;
 use dynflare_web_forms::layout::{self, FormField, FormPage, choice};
-use dynflare_web_forms::{notification_fields, review_fields, zone_fields};
+use dynflare_web_forms::{notification_fields, review_fields};
 use dynflare_web_pages::page::PageRoute;
 use maud::{Html, html};
 
@@ -149,7 +149,7 @@ impl LastPage<'_> {
                     }
                 }
             }
-            div.buttons { (zone_fields::submit_buttons(review.zone_questions(), "Save", page)) }
+            div.buttons { (review_fields::buttons(review, "Save", page)) }
         };
         page.respond("Check and save", problems, &page.form(&fields))
     }

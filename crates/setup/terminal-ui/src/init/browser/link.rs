@@ -10,8 +10,8 @@ use dynflare_net::http_server::{
     EventualResponse, HttpHandler, IncomingRequest, ServerResponse, header_values,
 };
 use dynflare_net::secret::Secret;
+use dynflare_web_forms::draft::input::EarlierInput;
 use dynflare_web_forms::form::FormData;
-use dynflare_web_forms::kept_secrets::KeptSecrets;
 use dynflare_web_forms::layout::{self, FormPage};
 use dynflare_web_forms::sessions::{BrowserSessions, hash, is_own_form, random_text};
 use dynflare_web_forms::{MAX_FORM_SIZE, foreign_form};
@@ -49,7 +49,8 @@ pub(super) struct LinkHandler {
 #[derive(Default)]
 struct State {
     sessions: BrowserSessions,
-    secrets: KeptSecrets,
+    /// The setup is one task, so all its forms share their secrets and ticks.
+    input: EarlierInput,
     is_key_used: bool,
     wrong_keys: usize,
 }
@@ -77,14 +78,20 @@ impl LinkHandler {
             return Err(self.answer_without_session(request, &mut state));
         };
 
-        let page = FormPage::new(request, PageViewer::Guest, token, &state.secrets);
+        let mut page = FormPage::new(request, PageViewer::Guest, token);
         match (page.frame.route, page.is_submitted) {
             // This also removes the key from the address bar.
             (PageRoute::Home, _) => Err(layout::redirect(PageRoute::Add.address())),
             (_, true) if !is_own_form(request, &page.form, &page.frame.token) => {
                 Err(foreign_form(&PageFrame::default()))
             }
-            (PageRoute::Add | PageRoute::Save, _) => Ok(page),
+            (PageRoute::Add | PageRoute::Save, is_submitted) => {
+                if is_submitted {
+                    state.input.note(&mut page.form);
+                }
+                page.earlier = state.input.clone();
+                Ok(page)
+            }
             _ => Err(ServerResponse::text(404, "not found")),
         }
     }

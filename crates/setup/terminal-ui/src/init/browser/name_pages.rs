@@ -6,7 +6,7 @@ use dynflare_edit::draft::ConfigDraft;
 use dynflare_net::http_server::ServerResponse;
 use dynflare_web_forms::add;
 use dynflare_web_forms::form::FormData;
-use dynflare_web_forms::layout::{self, FormPage};
+use dynflare_web_forms::layout::{self, FormPage, FormPrompt};
 use dynflare_web_pages::page::{GUIDED_FIELD, PageRoute};
 
 /// The new configuration, and the answers among the arguments.
@@ -32,7 +32,10 @@ impl NamePages {
     ) -> ServerResponse {
         let has_form = page.is_submitted;
         if !has_form && let Some(form) = &self.accepted_form {
-            return add::form_again(&page.with_form(PageRoute::Add, form.clone()), &[]);
+            return add::render(
+                &FormPrompt::default(),
+                &page.with_form(PageRoute::Add, form.clone()),
+            );
         }
         if !has_form {
             let guided = (GUIDED_FIELD.to_owned(), "true".to_owned());
@@ -44,7 +47,7 @@ impl NamePages {
         let answered = add::answer(draft, self.options.clone(), &page);
         let addition = match answered.await {
             Ok(addition) => addition,
-            Err(question) => return question,
+            Err(prompt) => return add::render(&prompt, &page),
         };
 
         self.were_skipped = !has_form;
@@ -53,7 +56,7 @@ impl NamePages {
         }
         match last_page.prepare(addition).await {
             Ok(()) => layout::redirect(PageRoute::Save.address()),
-            Err(error) => add::form_again(&page.after_error(&error), &error.problems()),
+            Err(error) => add::render(&FormPrompt::after_error(error), &page),
         }
     }
 

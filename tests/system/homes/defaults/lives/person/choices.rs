@@ -52,6 +52,13 @@ impl Choices {
         self.consents.insert(consent);
     }
 
+    /// The person takes back the offered hostnames in this list.
+    pub(super) fn leave_out(&mut self, names: &str) {
+        for word in names.split([' ', ',']) {
+            self.accepted.remove(word);
+        }
+    }
+
     /// A hostname stays accepted until it is offered again, and the person declines it.
     pub(super) fn note_offer(&mut self, name: &str, is_accepted: bool) {
         if is_accepted {

@@ -146,11 +146,8 @@ impl Success<'_> {
             return self.has_same_records(name);
         }
 
-        let after = Snapshot(&self.after.records);
-        if self.report.admits_remains {
-            return !after.of(name).is_empty();
-        }
-        !self.before.listed_types(name).iter().any(|rtype| after.has_type(name, rtype))
+        let has_remains = !Snapshot(&self.after.records).of(name).is_empty();
+        self.report.admits_remains == has_remains
     }
 
     fn has_same_records(&self, name: &str) -> bool {

@@ -93,13 +93,22 @@ impl Person<'_, '_> {
 /// The terminal shows each answer behind its question.
 fn note_answers(shown: &str, choices: &mut Choices) {
     let mut offered = Vec::new();
+    let mut revealing = None;
     for line in shown.lines() {
+        if let Some(names) = line.strip_prefix("Enter n to continue without ") {
+            revealing = Some(names);
+        }
         offered.extend(numbered_hostname(line));
         let Some((question, answer)) = line.rsplit_once("]: ") else { continue };
 
         let is_yes = answer == "y" || (answer.is_empty() && question.contains("[Y/"));
         for (number, name) in offered.drain(..) {
             choices.note_offer(name, is_yes || answer == FUTURE_SITES || answer == number);
+        }
+        if let Some(names) = revealing.take()
+            && !is_yes
+        {
+            choices.leave_out(names);
         }
         for (words, consent) in CONSENTS {
             if is_yes && question.contains(words) {

@@ -4,13 +4,13 @@
 use super::Person;
 use super::choices::{Choices, Consent};
 use super::errand::Goal;
-use super::page::{Button, Field, FieldKind, Form, Page};
 use super::result::Report;
 use crate::homes::defaults::installation::visitor;
 use crate::homes::defaults::lives::user::PRINTER;
 use crate::homes::defaults::paths::visible_text;
 use crate::homes::defaults::random_home::pick;
 use crate::support::visitor::{Response, Visitor};
+use crate::support::web_page::{Button, Field, FieldKind, Form, Page};
 use crate::support::web_ui::log_in;
 use dynflare_core::pacing::random::Random;
 use dynflare_testkit::home_zones::zone_of;
@@ -99,7 +99,7 @@ impl Person<'_, '_> {
         }
 
         let fields = form.sent_with(button);
-        let body = form_urlencoded::Serializer::new(String::new()).extend_pairs(&fields).finish();
+        let body = form.body_with(button);
         let response = visitor.send("POST", &path_of(&form.action), "", &body).await;
         let response = visitor.follow(response).await;
 
@@ -227,9 +227,8 @@ fn fill_in(field: &mut Field, goal: &Goal, random: &mut Random) {
 
 /// What the person says with a form. `earlier` counts if it answers a question, or tries again.
 fn read_choices(earlier: &Choices, form: &Form, button: &Button) -> Choices {
-    let is_retry = form.field("names").is_some_and(|field| field.kind == FieldKind::Text);
-    let mut choices =
-        if form.action == "confirm" || is_retry { earlier.clone() } else { Choices::default() };
+    let continues_draft = form.field("id").is_some() && button.name != "cancel";
+    let mut choices = if continues_draft { earlier.clone() } else { Choices::default() };
 
     for field in &form.fields {
         note_field(field, button, &mut choices);
@@ -238,6 +237,9 @@ fn read_choices(earlier: &Choices, form: &Form, button: &Button) -> Choices {
         if button.label.starts_with(label) {
             choices.consents.insert(consent);
         }
+    }
+    if let Some(names) = button.label.strip_prefix("Continue without ") {
+        choices.leave_out(names);
     }
     choices
 }

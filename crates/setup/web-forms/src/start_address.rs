@@ -1,66 +1,24 @@
-//! A user sends a form after the login has ended, or while the configuration is invalid. The form
-//! cannot be shown again at once, so the server keeps its answers, and a link leads back to them.
+//! The addresses that lead back into a task, also after a login or a restart.
 
+use crate::draft::ID_FIELD;
 use crate::form::FormData;
-use crate::layout::FormPage;
-use crate::sessions::random_text;
 use dynflare_net::text::encoding::percent;
 use dynflare_web_pages::page::PageRoute;
 use itertools::Itertools as _;
-use parking_lot::Mutex;
-use std::collections::VecDeque;
-use std::sync::Arc;
 
 /// The hidden field of a question, with the address at which its task starts.
 pub(super) const START_FIELD: &str = "start_page";
 
-/// The key in the query that names a kept form.
-const KEY: &str = "unsaved";
-
-/// A further form replaces the oldest.
-const MAX_FORMS: usize = 4;
-
 /// The maximum length of an address in bytes. Servers and proxies refuse much longer ones.
 const MAX_ADDRESS_LENGTH: usize = 1500;
 
-/// The last such forms. Clones share them.
-#[derive(Clone, Default)]
-pub(super) struct UnsavedForms(Arc<Mutex<VecDeque<Entry>>>);
-
-struct Entry {
-    id: String,
-    route: PageRoute,
-    form: FormData,
-}
-
-impl UnsavedForms {
-    /// Returns the relative address that shows the form again. After a restart, it is the start of
-    /// the task.
-    pub(super) fn keep(&self, route: PageRoute, form: &FormData) -> String {
-        let address = start_address(route, form);
-        let has_answers = matches!(
-            route_of(&address),
-            PageRoute::Accounts | PageRoute::Add | PageRoute::Name | PageRoute::Notifications
-        );
-        if !has_answers {
-            return address;
-        }
-
-        let id = random_text().expose().to_owned();
-        let mut entries = self.0.lock();
-        entries.push_front(Entry { id: id.clone(), route, form: form.clone() });
-        entries.truncate(MAX_FORMS);
-
-        let separator = if address.contains('?') { '&' } else { '?' };
-        format!("{address}{separator}{KEY}={id}")
+/// The relative address of a draft's page. Without that draft, it is the start of the task.
+pub(super) fn with_id(route: PageRoute, form: &FormData, id: &str) -> String {
+    let start = start_address(route, form);
+    if route_of(&start) == route && start.contains('?') {
+        return format!("{start}&{ID_FIELD}={id}");
     }
-
-    /// The form that the address of this page names.
-    pub(super) fn find(&self, page: &FormPage) -> Option<FormPage> {
-        let entries = self.0.lock();
-        let entry = entries.iter().find(|entry| entry.id == page.form.text(KEY))?;
-        Some(page.with_form(entry.route, entry.form.clone()))
-    }
+    route.address_with(ID_FIELD, id)
 }
 
 /// The relative address at which the task of a form starts, with the answers that are no secrets.

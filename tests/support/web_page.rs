@@ -2,32 +2,33 @@
 
 /// The main part of a page, without the navigation.
 #[derive(Clone, Default)]
-pub(super) struct Page {
-    pub(super) links: Vec<String>,
-    pub(super) forms: Vec<Form>,
+pub(crate) struct Page {
+    pub(crate) links: Vec<String>,
+    pub(crate) forms: Vec<Form>,
     /// The first sentence of the message after a task.
-    pub(super) result: Option<String>,
+    pub(crate) result: Option<String>,
 }
 
 #[derive(Clone, Default)]
-pub(super) struct Form {
-    pub(super) action: String,
-    pub(super) fields: Vec<Field>,
-    pub(super) buttons: Vec<Button>,
+pub(crate) struct Form {
+    pub(crate) action: String,
+    pub(crate) fields: Vec<Field>,
+    pub(crate) buttons: Vec<Button>,
 }
 
 #[derive(Clone)]
-pub(super) struct Field {
-    pub(super) name: String,
+pub(crate) struct Field {
+    pub(crate) name: String,
     /// What a browser sends for it.
-    pub(super) value: Option<String>,
-    pub(super) kind: FieldKind,
+    pub(crate) value: Option<String>,
+    pub(crate) kind: FieldKind,
 }
 
 #[derive(Clone, PartialEq, Eq)]
-pub(super) enum FieldKind {
+pub(crate) enum FieldKind {
     Hidden,
     Text,
+    Secret,
     /// It has this value if it is ticked.
     Checkbox(String),
     /// A list or a group of radio buttons, with all its values.
@@ -35,11 +36,12 @@ pub(super) enum FieldKind {
 }
 
 #[derive(Clone)]
-pub(super) struct Button {
-    pub(super) label: String,
+pub(crate) struct Button {
+    pub(crate) label: String,
     /// Empty if the button sends no field.
-    pub(super) name: String,
-    pub(super) value: String,
+    pub(crate) name: String,
+    pub(crate) value: String,
+    pub(crate) is_main: bool,
 }
 
 /// What is between `<` and `>`. The web UI escapes these characters everywhere else.
@@ -47,7 +49,7 @@ pub(super) struct Button {
 struct Tag<'h>(&'h str);
 
 impl Page {
-    pub(super) fn parse(html: &str) -> Self {
+    pub(crate) fn parse(html: &str) -> Self {
         let (_, main) = html.split_once("<main").unwrap_or_else(|| panic!("no page: {html}"));
         let mut page = Self { result: result_in(main), ..Self::default() };
 
@@ -66,12 +68,12 @@ impl Page {
 }
 
 impl Form {
-    pub(super) fn field(&self, name: &str) -> Option<&Field> {
+    pub(crate) fn field(&self, name: &str) -> Option<&Field> {
         self.fields.iter().find(|field| field.name == name)
     }
 
     /// The names and values that a browser sends.
-    pub(super) fn sent_with<'f>(&'f self, button: &'f Button) -> Vec<(&'f str, &'f str)> {
+    pub(crate) fn sent_with<'f>(&'f self, button: &'f Button) -> Vec<(&'f str, &'f str)> {
         let filled = |field: &'f Field| Some((field.name.as_str(), field.value.as_deref()?));
         let mut sent: Vec<_> = self.fields.iter().filter_map(filled).collect();
         if !button.name.is_empty() {
@@ -80,12 +82,22 @@ impl Form {
         sent
     }
 
+    /// The body of that request.
+    pub(crate) fn body_with(&self, button: &Button) -> String {
+        form_urlencoded::Serializer::new(String::new())
+            .extend_pairs(self.sent_with(button))
+            .finish()
+    }
+
     fn read(&mut self, tag: Tag, text: &str) {
         let name = tag.attribute("name");
         let value = tag.attribute("value");
 
         match (tag.element(), tag.attribute("type").as_str()) {
-            ("button", _) => self.buttons.push(Button { label: unescape(text), name, value }),
+            ("button", _) => {
+                let is_main = tag.attribute("class") == "primary";
+                self.buttons.push(Button { label: unescape(text), name, value, is_main });
+            }
             ("select", _) => self.add(name, None, FieldKind::Choice(Vec::new())),
             ("option", _) => self.add_to_choice(value, tag.has("selected")),
             ("input", "radio") => {
@@ -99,6 +111,7 @@ impl Form {
                 self.add(name, sent, FieldKind::Checkbox(value));
             }
             ("input", "hidden") => self.add(name, Some(value), FieldKind::Hidden),
+            ("input", "password") => self.add(name, Some(value), FieldKind::Secret),
             ("input", _) => self.add(name, Some(value), FieldKind::Text),
             _ => {}
         }
