@@ -22,7 +22,7 @@ use user::User;
 const MOST_DETOURS: usize = 6;
 
 /// After this many forms, the user is going round in circles.
-const MOST_MOVES: usize = 40;
+const MOST_MOVES: usize = 30;
 
 /// The last request of a form that may fail. Few forms make more.
 const LAST_FAILING_REQUEST: u64 = 10;
@@ -136,7 +136,9 @@ async fn walk(
             Some(Detour::FailedRequest) => {
                 home.set_outage(Outage::OneRequest(random.below(LAST_FAILING_REQUEST)));
             }
-            Some(Detour::Outage) => home.set_outage(Outage::AllRequests),
+            Some(Detour::Outage) => {
+                home.set_outage(Outage::FromRequest(random.below(LAST_FAILING_REQUEST)));
+            }
             _ => {}
         }
 

@@ -33,7 +33,7 @@ fn move_to(home: &DetourHome, name: &str, address: &str) {
 }
 
 async fn press_during_outage(home: &DetourHome, tab: &mut BrowserTab, label: &str) {
-    home.set_outage(Outage::AllRequests);
+    home.set_outage(Outage::FromRequest(0));
     tab.press(label, &[]).await;
     tab.response().shows(&["The configuration was not changed"]);
     home.set_outage(Outage::Nothing);

@@ -33,7 +33,8 @@ pub(crate) enum Outage {
     Nothing,
     /// After this many others.
     OneRequest(u64),
-    AllRequests,
+    /// All after this many.
+    FromRequest(u64),
 }
 
 pub(crate) struct DetourHome {
@@ -178,10 +179,12 @@ async fn failing_api(lab: &Lab, outage: Arc<Mutex<Outage>>) -> TestHttpServer {
     let cloudflare = lab.cloudflare.handler();
     TestHttpServer::http(handler(move |request| {
         let mut outage = outage.lock().expect("no panic");
-        let fails = matches!(*outage, Outage::AllRequests | Outage::OneRequest(0));
-        if let Outage::OneRequest(others) = *outage {
-            *outage = others.checked_sub(1).map_or(Outage::Nothing, Outage::OneRequest);
-        }
+        let fails = matches!(*outage, Outage::FromRequest(0) | Outage::OneRequest(0));
+        *outage = match *outage {
+            Outage::Nothing | Outage::OneRequest(0) => Outage::Nothing,
+            Outage::OneRequest(others) => Outage::OneRequest(others - 1),
+            Outage::FromRequest(others) => Outage::FromRequest(others.saturating_sub(1)),
+        };
 
         let response = (!fails).then(|| cloudflare(request));
         async move {

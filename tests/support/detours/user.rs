@@ -33,7 +33,46 @@ impl<'t> User<'t> {
         for field in &mut form.fields {
             self.fill_in(field, form.action == "confirm");
         }
+        let button = self.answer_offer(&mut form).unwrap_or(button);
         Some((form, button))
+    }
+
+    /// Answers an offer that has a hostname which is new to the user. Returns the button to press,
+    /// unless that is the main one.
+    fn answer_offer(&mut self, form: &mut Form) -> Option<Button> {
+        let selection =
+            pick(&mut self.wish("update"), &["ticked", "ticked", "all", "none", "future"]);
+        let mut offered = Vec::new();
+        let mut has_changed = false;
+        for field in form.fields.iter_mut().filter(|field| field.name == "also") {
+            let FieldKind::Checkbox(name) = field.kind.clone() else { continue };
+            has_changed |= self.first_answer(&name).is_some();
+            offered.push((name, field));
+        }
+        if !has_changed {
+            return None;
+        }
+
+        // With a button for the whole offer, the user leaves the checkboxes alone.
+        let button = |value: &str| {
+            form.buttons.iter().find(|one| one.name == "update" && one.value == value)
+        };
+        if selection != "ticked"
+            && let Some(button) = button(selection)
+        {
+            return Some(button.clone());
+        }
+
+        let mut has_tick = false;
+        for (name, field) in offered {
+            let is_wanted = match selection {
+                "ticked" => self.wish(&name).chance(2, 3),
+                other => other != "none",
+            };
+            field.value = is_wanted.then_some(name);
+            has_tick |= is_wanted;
+        }
+        button(if has_tick { "ticked" } else { "none" }).cloned()
     }
 
     /// If the user goes back to the first form, the browser restores what is no secret.
@@ -73,14 +112,11 @@ impl<'t> User<'t> {
             return cloudflare;
         }
 
-        for name in ["update", "leave_out"] {
-            let mut buttons = named(name);
-            if !buttons.is_empty()
-                && let Some(mut random) = self.first_answer(name)
-            {
-                buttons.push(main);
-                return Some(pick(&mut random, &buttons));
-            }
+        if let [leave_out] = named("leave_out")[..]
+            && let Some(mut random) = self.first_answer(&leave_out.label)
+            && random.chance(1, 2)
+        {
+            return Some(leave_out);
         }
         Some(main)
     }
@@ -92,11 +128,9 @@ impl<'t> User<'t> {
                     field.value = Some(NEW_TOKEN.to_owned());
                 }
             }
-            FieldKind::Checkbox(value) if is_question => {
-                // The first offered hostname is always ticked, so that each button is an answer.
-                let is_first_offer = field.name == "also" && self.first_answer("also").is_some();
+            FieldKind::Checkbox(value) if is_question && field.name != "also" => {
                 if let Some(mut random) = self.first_answer(&format!("{}={value}", field.name)) {
-                    field.value = (is_first_offer || random.chance(2, 3)).then(|| value.clone());
+                    field.value = random.chance(2, 3).then(|| value.clone());
                 }
             }
             FieldKind::Choice(options) if is_question => {
@@ -109,11 +143,16 @@ impl<'t> User<'t> {
         }
     }
 
-    /// What decides the answer about a subject, in both runs. `None` if the user has given it.
+    /// The [wish](Self::wish) about a subject. `None` if the user has already given that answer.
     fn first_answer(&mut self, subject: &str) -> Option<Random> {
+        self.answered.insert(subject.to_owned()).then(|| self.wish(subject))
+    }
+
+    /// What decides the answer about a subject, in both runs.
+    fn wish(&self, subject: &str) -> Random {
         let mut hasher = DefaultHasher::new();
         (self.seed, subject).hash(&mut hasher);
-        self.answered.insert(subject.to_owned()).then(|| Random::new(hasher.finish()))
+        Random::new(hasher.finish())
     }
 }
 

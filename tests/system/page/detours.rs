@@ -49,7 +49,7 @@ async fn adding_hostnames_survives_an_outage_going_back_and_a_reload() {
         inspect(browser, "detour-3-back", width).await;
         activate(browser, future, "Make your IP address public?").await;
 
-        home.set_outage(Outage::AllRequests);
+        home.set_outage(Outage::FromRequest(0));
         activate(browser, leave_out, "The configuration was not changed").await;
         home.set_outage(Outage::Nothing);
         browser.reload().await;

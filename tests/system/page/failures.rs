@@ -101,7 +101,13 @@ impl Walk {
             self.visitor.cookie = cookies.join("; ");
         }
 
-        let page = self.visitor.clone().follow(response).await;
+        // A draft needs both cookies, and a visitor would only keep the first one.
+        let page = match response.header("location") {
+            Some(address) => {
+                self.visitor.clone().get(&format!("/{}", address.trim_start_matches("./"))).await
+            }
+            None => response,
+        };
         assert!(!page.body.contains("s3cret"), "{page:?}");
         page
     }
