@@ -4,7 +4,7 @@
 //! Each form repeats the earlier answers in hidden fields.
 
 use crate::address_fields::{TYPES, source_field};
-use crate::draft::input::marker;
+use crate::earlier_input::marker;
 use crate::form::FormData;
 use crate::layout::{
     AddStep, FormField, FormPage, FormPrompt, NOT_CHANGED, choice, is_empty, label,

@@ -7,23 +7,18 @@
 //!
 //! Only success, Cancel, logging out and [`MAX_DRAFTS`] end a draft.
 
-pub mod input;
-
+use crate::earlier_input::EarlierInput;
 use crate::form::FormData;
-use crate::layout::FormPrompt;
+use crate::layout::{CANCEL_FIELD, FormPrompt};
 use crate::page_task::ReviewedTask;
 use crate::sessions::random_text;
-use crate::start_address::{start_address, with_id};
+use crate::start_address::{ID_FIELD, start_address, with_id};
 use crate::{add, questions, zone_fields};
 use dynflare_edit::add::questions::OfferedName;
 use dynflare_web_pages::page::PageRoute;
-use input::EarlierInput;
 use parking_lot::Mutex;
 use std::collections::VecDeque;
 use std::sync::Arc;
-
-/// The hidden field, and the key in the query, that names a page of a draft.
-pub(super) const ID_FIELD: &str = "id";
 
 /// A further draft ends the one that has been unused for longest.
 const MAX_DRAFTS: usize = 8;
@@ -140,7 +135,7 @@ impl TaskDrafts {
     /// Keeps a form that was sent without a valid login, and returns the address that shows it
     /// again. The answer to a question only fills in that question, and is no consent.
     pub(super) fn keep_unsent(&self, browser: &str, route: PageRoute, form: &FormData) -> String {
-        if !is_part_of_task(route, form) || form.has(questions::CANCEL_FIELD) {
+        if !is_part_of_task(route, form) || form.has(CANCEL_FIELD) {
             return start_address(route, form);
         }
         if route != PageRoute::Confirm {

@@ -3,10 +3,9 @@
 //! Secrets are never sent to the browser: after an error, their fields refer to the
 //! [`EarlierInput`].
 
-use crate::draft::ID_FIELD;
-use crate::draft::input::{self, EarlierInput};
+use crate::earlier_input::{self, EarlierInput};
 use crate::form::FormData;
-use crate::questions::CANCEL_FIELD;
+use crate::start_address::ID_FIELD;
 use dynflare_edit::EditError;
 use dynflare_edit::concerns::{ConcernKind, NameConcern};
 use dynflare_edit::plan::DnsEffect;
@@ -30,6 +29,9 @@ const VISIBLE_LINES: usize = 4;
 
 /// The end of an error after which nothing was saved.
 pub(super) const NOT_CHANGED: &str = "The configuration was not changed";
+
+/// The button that ends a draft. Its value is the relative address of the next page.
+pub(super) const CANCEL_FIELD: &str = "cancel";
 
 /// The text fields that start a task. Their page is in no draft, so after Back, the browser must
 /// restore them, which `autocomplete="off"` would prevent.
@@ -279,7 +281,7 @@ impl FormPage {
         }
 
         // A token that only lacks a permission works once the user has added that.
-        let name = input::checkbox_of(field);
+        let name = earlier_input::checkbox_of(field);
         let label = "If I leave this empty, use what I entered before";
         html! {
             @if self.has_rejected_secrets {

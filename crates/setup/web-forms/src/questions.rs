@@ -1,6 +1,6 @@
 //! The page that asks the user to agree to a change.
 
-use crate::layout::FormPage;
+use crate::layout::{CANCEL_FIELD, FormPage};
 use crate::page_task::ReviewedTask;
 use crate::sessions::hash;
 use crate::start_address::{START_FIELD, start_address};
@@ -9,9 +9,6 @@ use dynflare_net::http_server::ServerResponse;
 use dynflare_web_pages::page::{PageRoute, hidden};
 use itertools::Itertools as _;
 use maud::html;
-
-/// The button that ends a draft. Its value is the relative address of the next page.
-pub(super) const CANCEL_FIELD: &str = "cancel";
 
 /// `page` has the task's own form.
 pub(super) fn render(task: &ReviewedTask, page: &FormPage) -> ServerResponse {

@@ -1,6 +1,6 @@
 //! Shows a [review](dynflare_edit::review) in a form, and reads its answers.
 
-use crate::draft::input::marker;
+use crate::earlier_input::marker;
 use crate::form::FormData;
 use crate::layout::{self, FormPage, question_choice};
 use crate::zone_fields;

@@ -1,10 +1,12 @@
 //! The addresses that lead back into a task, also after a login or a restart.
 
-use crate::draft::ID_FIELD;
 use crate::form::FormData;
 use dynflare_net::text::encoding::percent;
 use dynflare_web_pages::page::PageRoute;
 use itertools::Itertools as _;
+
+/// The hidden field, and the key in the query, that names a page of a draft.
+pub(super) const ID_FIELD: &str = "id";
 
 /// The hidden field of a question, with the address at which its task starts.
 pub(super) const START_FIELD: &str = "start_page";

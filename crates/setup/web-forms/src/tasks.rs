@@ -5,14 +5,14 @@ mod result;
 
 use crate::confirmations::PendingConfirmations;
 use crate::draft::{self, DraftContent, DraftPage, TaskDrafts};
-use crate::layout::{self, FormPage, FormPrompt, NOT_CHANGED};
-use crate::questions::{self, CANCEL_FIELD};
+use crate::layout::{self, CANCEL_FIELD, FormPage, FormPrompt, NOT_CHANGED};
 use crate::second_click::AnsweredForm;
 use crate::start_address::page_or_home;
 use crate::{
-    PageLog, accounts, add, button_task, findings, follow_setting, name, notifications, reach,
+    PageLog, accounts, add, button_task, findings, follow_setting, name, notifications, questions,
+    reach,
 };
-use attempt::AttemptOutcome;
+use attempt::TaskOutcome;
 use dynflare_config::{ConfigArguments, Environment};
 use dynflare_daemon::trigger::TriggerSender;
 use dynflare_edit::EditError;
@@ -172,8 +172,8 @@ impl TaskPages {
         let Some(mut attempt) = attempt else { return Ok(questions::closed_question(page)) };
 
         let content = match self.attempt(&mut attempt, page).await {
-            Ok(AttemptOutcome::Ask(content)) => content,
-            Ok(AttemptOutcome::Done(response)) => {
+            Ok(TaskOutcome::Ask(content)) => content,
+            Ok(TaskOutcome::Done(response)) => {
                 self.drafts.end(&attempt.draft_id);
                 return Ok(response);
             }

@@ -1,6 +1,6 @@
 //! The fields for the other hostnames of a zone, and for the proxy of new hostnames.
 
-use crate::draft::input::marker;
+use crate::earlier_input::marker;
 use crate::form::FormData;
 use crate::layout::{self, FormPage, question_choice};
 use dynflare_core::name::DomainName;

@@ -14,7 +14,7 @@ use dynflare_net::http_server::ServerResponse;
 use dynflare_web_pages::page::PageRoute;
 
 /// How far an attempt has got.
-pub(super) enum AttemptOutcome {
+pub(super) enum TaskOutcome {
     Ask(DraftContent),
     /// The change is made. This response leads to its result.
     Done(ServerResponse),
@@ -32,7 +32,7 @@ impl TaskPages {
         &self,
         attempt: &mut TaskAttempt,
         page: &FormPage,
-    ) -> Result<AttemptOutcome, EditError> {
+    ) -> Result<TaskOutcome, EditError> {
         let page = page.with_form(attempt.answers.route, attempt.answers.form.clone());
         let result = Box::pin(self.follow_answers(attempt, &page)).await;
 
@@ -49,7 +49,7 @@ impl TaskPages {
         &self,
         attempt: &mut TaskAttempt,
         page: &FormPage,
-    ) -> Result<AttemptOutcome, EditError> {
+    ) -> Result<TaskOutcome, EditError> {
         let is_current = |task: &ReviewedTask| {
             !task.has_unread_zones && task.review.edit().draft.check_unchanged().is_ok()
         };
@@ -60,7 +60,7 @@ impl TaskPages {
         let mut task = match start {
             TaskStart::Planned(task) => task,
             TaskStart::Incomplete(prompt) => {
-                return Ok(AttemptOutcome::Ask(DraftContent::Form(prompt)));
+                return Ok(TaskOutcome::Ask(DraftContent::Form(prompt)));
             }
         };
 
@@ -73,7 +73,7 @@ impl TaskPages {
 
             let shown = questions::fingerprint(&task);
             let Some(consent) = unused.extract_if(.., |one| one.shown == shown).next() else {
-                return Ok(AttemptOutcome::Ask(DraftContent::Question(task)));
+                return Ok(TaskOutcome::Ask(DraftContent::Question(task)));
             };
 
             // If a question needs an answer of its own, its main button gives that answer.
@@ -85,7 +85,7 @@ impl TaskPages {
             }
             task.has_unread_zones = false;
         };
-        Ok(AttemptOutcome::Done(self.finish(&agreed, &task.texts, page).await?))
+        Ok(TaskOutcome::Done(self.finish(&agreed, &task.texts, page).await?))
     }
 }
 

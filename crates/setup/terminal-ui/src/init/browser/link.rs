@@ -10,7 +10,7 @@ use dynflare_net::http_server::{
     EventualResponse, HttpHandler, IncomingRequest, ServerResponse, header_values,
 };
 use dynflare_net::secret::Secret;
-use dynflare_web_forms::draft::input::EarlierInput;
+use dynflare_web_forms::earlier_input::EarlierInput;
 use dynflare_web_forms::form::FormData;
 use dynflare_web_forms::layout::{self, FormPage};
 use dynflare_web_forms::sessions::{BrowserSessions, hash, is_own_form, random_text};
