@@ -1,7 +1,7 @@
 //! Determines how long to wait, how often to start a round, and how many requests to send.
 //!
 //! * [`MonotonicTime`]: the unit of time for all of these.
-//! * [`Backoff`], [`Jitter`]: the delay until the next attempt, after a failure and after a
+//! * [`Backoff`], [`jitter`]: the delay until the next attempt, after a failure and after a
 //!   success.
 //! * [`Debounce`], [`TokenBucket`]: how soon and how often events can start a round.
 //! * [`RequestBudget`]: how many requests a credential can send.
@@ -12,7 +12,7 @@
 mod backoff;
 mod budget;
 mod debounce;
-mod jitter;
+pub mod jitter;
 mod moment;
 pub mod random;
 mod token_bucket;
@@ -20,7 +20,6 @@ mod token_bucket;
 pub use backoff::Backoff;
 pub use budget::{LONGEST_REST, RequestBudget};
 pub use debounce::Debounce;
-pub use jitter::Jitter;
 pub use moment::MonotonicTime;
 pub use token_bucket::TokenBucket;
 

@@ -42,7 +42,7 @@ pub use events::{
     RoundCause, RoundReport, RoundTrigger, ScheduledRecord, SchedulerAction, SchedulerSettings,
     WaitOutcome,
 };
-pub use timing::{CalendarSchedule, JITTER, LATE, RegularSchedule, SchedulerTiming};
+pub use timing::{CalendarSchedule, LATE, RegularSchedule, SchedulerTiming};
 
 use crate::Timestamp;
 use crate::pacing::random::Random;

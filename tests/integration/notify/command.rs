@@ -130,12 +130,12 @@ async fn the_pasted_url_of_a_monitor_can_be_added() {
         (
             "ping/00000000-0000-4000-8000-000000000000",
             "healthchecks",
-            "set the Period to 8 minutes",
+            "set the Period to 7 minutes",
         ),
         (
             "api/push/s3cret?status=up&msg=OK&ping=",
             "kuma",
-            "set the Heartbeat Interval to 480 seconds",
+            "set the Heartbeat Interval to 420 seconds",
         ),
     ] {
         let folder = Folder::new();

@@ -17,7 +17,7 @@ use std::ops::Range;
 const FOLLOW_TIME: Time = 2 * MINUTE;
 
 /// The longest time between two checks of the daemon.
-const CHECK_INTERVAL: Time = 330 * SECOND;
+const CHECK_INTERVAL: Time = 300 * SECOND;
 
 /// Reports have whole seconds, and a check needs a moment before its first request.
 const TOLERANCE: Time = 3 * SECOND;

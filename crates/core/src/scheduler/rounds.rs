@@ -2,12 +2,12 @@
 
 use crate::Timestamp;
 use crate::fault::FaultClass;
-use crate::pacing::{Jitter, MonotonicTime};
+use crate::pacing::{MonotonicTime, jitter};
 use crate::scheduler::events::{
     AttemptOutcome, CurrentTime, DetectionPath, IncidentNotification, ReadPolicy, RoundCause,
     RoundReport, RoundTrigger, ScheduledRecord, SchedulerAction, WaitOutcome,
 };
-use crate::scheduler::timing::{self, JITTER, LATE, RegularSchedule};
+use crate::scheduler::timing::{self, LATE, RegularSchedule};
 use crate::scheduler::tracked_record::{IncidentChange, RecordSchedule};
 use crate::scheduler::{ActiveRound, Phase, Scheduler, ShutdownPhase};
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -216,10 +216,10 @@ impl Scheduler {
     pub(super) fn plan_regular(&mut self, now: CurrentTime) {
         self.regular = match &self.settings.timing.regular {
             RegularSchedule::Every(interval) => {
-                Some(now.at + JITTER.apply(*interval, self.random.next_u64()))
+                Some(now.at + jitter::shortened_interval(*interval, self.random.next_u64()))
             }
             RegularSchedule::Times(calendar) => {
-                let delay = Jitter::random_delay(LATE, self.random.next_u64());
+                let delay = jitter::random_delay(LATE, self.random.next_u64());
                 let wait = |time: Timestamp| Duration::from_secs(time.since(now.wall).max(1));
                 calendar.next(now.wall).map(|time| now.at + wait(time) + delay)
             }

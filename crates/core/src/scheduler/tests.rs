@@ -122,7 +122,7 @@ fn the_first_event_starts_a_round_and_the_next_follows_after_an_interval() {
     let mut scheduler = settled();
     let (at, cause) = scheduler.next_round().expect("a round is planned");
     assert_eq!(cause, RoundCause::Schedule);
-    assert!((270_000..=330_000).contains(&at.millis()), "{at:?}");
+    assert!((261_000..=291_000).contains(&at.millis()), "{at:?}");
     assert_eq!(
         scheduler.next_wake_up(),
         Some(MonotonicTime::from_millis(30_000)),
@@ -130,7 +130,7 @@ fn the_first_event_starts_a_round_and_the_next_follows_after_an_interval() {
     );
     assert_eq!(scheduler.handle_event(now(30), DaemonEvent::Tick), [SchedulerAction::Ask(line())]);
     assert_eq!(
-        scheduler.handle_event(now(331), DaemonEvent::Tick),
+        scheduler.handle_event(now(292), DaemonEvent::Tick),
         [round(ReadPolicy::IfChanged, RoundCause::Schedule)]
     );
 }

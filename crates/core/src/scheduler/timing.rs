@@ -2,7 +2,7 @@
 
 use crate::Timestamp;
 use crate::desired::record_policy::CleanupPolicy;
-use crate::pacing::{Backoff, Jitter};
+use crate::pacing::Backoff;
 use alloc::boxed::Box;
 use core::fmt;
 use core::time::Duration;
@@ -10,7 +10,7 @@ use core::time::Duration;
 /// When regular rounds start.
 #[derive(Debug)]
 pub enum RegularSchedule {
-    /// This long after the last one, with a deviation of up to [`JITTER`].
+    /// A little less than this long after the last one.
     Every(Duration),
     /// At the times of a schedule, or up to [`LATE`] later.
     Times(Box<dyn CalendarSchedule>),
@@ -39,10 +39,6 @@ pub struct SchedulerTiming {
     /// What happens to the records when the daemon stops.
     pub on_stop: CleanupPolicy,
 }
-
-/// The deviation of regular rounds. Machines that were switched on together should not send their
-/// requests at the same time.
-pub const JITTER: Jitter = Jitter::percent(10);
 
 /// The largest delay after a scheduled time. Otherwise all machines would send their requests at
 /// the full hour.

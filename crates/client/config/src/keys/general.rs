@@ -183,8 +183,8 @@ declare_settings! {
     interval {
         default: "5m",
         description:
-            "time between the daemon's regular update checks, 10s to 7d; varies at random by up to \
-             10 %",
+            "time between the daemon's regular update checks, 10s to 7d; each check comes 3 to \
+             13 % early, at random",
     }
     schedule {
         default: "none",

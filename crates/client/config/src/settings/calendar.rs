@@ -48,8 +48,7 @@ impl Schedule {
     /// none.
     pub fn max_gap(&self, now: Timestamp) -> Option<Duration> {
         let gap = match self {
-            // The scheduler's `JITTER`.
-            Self::Every(interval) => *interval + *interval / 10,
+            Self::Every(interval) => *interval,
             Self::Times(schedule) => {
                 let times = successors(schedule.next(now), |time| schedule.next(*time))
                     .take(MAX_COMPARED_TIMES);

@@ -80,7 +80,7 @@ impl Walker {
         let timing = &self.scheduler.settings().timing;
         let millis = |span: Duration| u64::try_from(span.as_millis()).expect("short");
         let interval = match &timing.regular {
-            RegularSchedule::Every(interval) => millis(*interval) / 10 * 11,
+            RegularSchedule::Every(interval) => millis(*interval),
             RegularSchedule::Times(_) => DAY + millis(LATE) + 1_000,
             RegularSchedule::EventsOnly => 0,
         };
@@ -97,7 +97,7 @@ impl Walker {
         let wall = self.now().wall;
         let timing = &self.scheduler.settings().timing;
         let interval = match &timing.regular {
-            RegularSchedule::Every(interval) => Some(interval.as_secs() / 10 * 11),
+            RegularSchedule::Every(interval) => Some(interval.as_secs()),
             RegularSchedule::Times(_) => Some(DAY / 1_000 + LATE.as_secs() + 1),
             RegularSchedule::EventsOnly => None,
         };

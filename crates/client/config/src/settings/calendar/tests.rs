@@ -154,7 +154,7 @@ fn the_longest_gap_includes_the_jitter_a_slow_round_and_a_clock_change() {
     let gap = |schedule: Schedule| schedule.max_gap(SPRING).map(|gap| gap.as_secs());
     let of_cron = |text| gap(Schedule::Times(Arc::new(times(text, BERLIN))));
 
-    assert_eq!(gap(Schedule::default()), Some(450));
+    assert_eq!(gap(Schedule::default()), Some(420));
     assert_eq!(of_cron("*/10 * * * *"), Some(10 * MINUTE + 150));
     assert_eq!(of_cron("0 12 * * *"), Some(25 * HOUR + 150));
     assert_eq!(of_cron("* 9-16 * * 1-5"), Some(2 * DAY + 16 * HOUR + MINUTE + 150));
