@@ -107,9 +107,33 @@ async fn a_proxy_that_is_turned_off_in_the_dashboard_stays_off() {
 }
 
 #[dynflare_testkit::test]
+async fn after_a_change_from_false_the_next_new_record_gets_the_proxy_once() {
+    let lab = lab_with([]).await;
+    let direct = [IPV4, IPV6].map(|record| record.replace("=new", "=false"));
+    lab.update(&direct.each_ref().map(String::as_str), &[]).await.exits(0);
+    lab.update(&[IPV4], &[]).await.exits(0);
+    assert_eq!(proxies(&lab), [false, false]);
+
+    delete_records(&lab);
+    lab.update(&[IPV4], &[]).await.exits(0);
+    assert_eq!(proxies(&lab), [true]);
+
+    // Later, the user turns the proxy off in the dashboard.
+    delete_records(&lab);
+    let direct = FakeRecord::new("A", HOME, "203.0.113.7").comment("dynflare");
+    lab.cloudflare.add_record("example.org", direct);
+    lab.update(&[IPV4], &[]).await.exits(0);
+
+    delete_records(&lab);
+    lab.update(&[IPV4], &[]).await.exits(0);
+    assert_eq!(proxies(&lab), [false]);
+}
+
+#[dynflare_testkit::test]
 async fn a_hostname_for_the_lan_is_restored_without_the_proxy() {
     let lab = lab_with([FakeRecord::new("A", HOME, "192.168.1.2")]).await;
     let record = format!("{IPV4}&source=192.168.1.2");
+    lab.update(&[&record.replace("=new", "=false")], &[]).await.exits(0);
     lab.update(&[&record], &[]).await.exits(0);
 
     delete_records(&lab);

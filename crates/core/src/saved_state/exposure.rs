@@ -73,7 +73,7 @@ impl SavedState {
     }
 
     /// If the values of a deleted record are no longer saved, they count as public.
-    fn had_public_address(&self, key: &AccountRrSetKey) -> bool {
+    pub(crate) fn had_public_address(&self, key: &AccountRrSetKey) -> bool {
         let last_values = self.last_values(key);
         self.published(key).is_some()
             && (last_values.is_empty() || !has_only_local_addresses(last_values))

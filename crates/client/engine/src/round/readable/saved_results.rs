@@ -6,7 +6,7 @@ use crate::round::readable::existing_records::ExistingRecords;
 use crate::round::readable::zone::ReadableZone;
 use crate::round::record::RoundRecord;
 use dynflare_core::decision::app_names::AppTreatment;
-use dynflare_core::decision::new_name_proxy::note_creation;
+use dynflare_core::decision::new_name_proxy::{note_creation, options_to_save};
 use dynflare_core::plan::{KnownValues, PlanNote, PlannedChange};
 use dynflare_core::record::{AccountRrSetKey, RecordAttributes, RrSetKey};
 
@@ -54,10 +54,9 @@ pub(super) fn note_options(RecordTarget { record, desired, treatment, .. }: &Rec
     }
 
     // An adopted record has got no options, so all of them are new if the user sets `take_over`.
-    let none = RecordAttributes::default();
     let is_adopted = *treatment == Some(AppTreatment::AddressOnly);
-    let applied = if is_adopted { &none } else { &desired.attributes };
-    record.context.note(|state| state.note_options(&record.account_rrset_key(), applied));
+    let applied = if is_adopted { RecordAttributes::default() } else { options_to_save(desired) };
+    record.context.note(|state| state.note_options(&record.account_rrset_key(), &applied));
 }
 
 /// Notes the values of a record that needs no change. They are new to the saved state if a run was
