@@ -71,6 +71,8 @@ struct SingleRun<'a> {
     /// The settings, including the records of apps.
     settings: Cow<'a, Settings>,
     app_problems: AppProblems,
+    /// The notices that are only printed if a record changes.
+    reminders: Vec<String>,
     setup: RoundSetup,
     state: StateHandle,
     output: &'a Output,
@@ -131,7 +133,8 @@ async fn load<'a>(
     replicas::wait_for_daemon(settings, command).await;
 
     let LoadedState { file, mut saved_state, warning } = load_state(settings, command);
-    let mut notes = notes::announce_notices(notices, command, &mut saved_state, output);
+    let notes::LaterNotices { always: mut notes, with_change: reminders } =
+        notes::announce_notices(notices, command, &mut saved_state, output);
     if let Some(warning) = warning {
         notes.push(note(warning));
     }
@@ -147,7 +150,7 @@ async fn load<'a>(
         .with_guard(round_setup::guard(&settings));
     let is_by_hand = arguments.force || io::stderr().is_terminal();
     let origin = if is_by_hand { CheckOrigin::User } else { CheckOrigin::Automatic };
-    (SingleRun { command, origin, settings, app_problems, setup, state, output }, notes)
+    (SingleRun { command, origin, settings, app_problems, reminders, setup, state, output }, notes)
 }
 
 fn prepare_round(run: &SingleRun, arguments: Args) -> Round {

@@ -19,6 +19,8 @@ mod next_steps;
 mod other_client;
 mod remarks;
 mod results;
+#[cfg(target_os = "linux")]
+mod switched;
 mod unused_settings;
 
 use crate::support::import::{private, run, samples};

@@ -34,6 +34,7 @@ mod referee;
 mod reports;
 mod script;
 mod servers;
+mod switched;
 mod table;
 mod timeline;
 mod transcript;

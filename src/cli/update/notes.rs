@@ -7,6 +7,8 @@ use dynflare_cli_common::terminal::colour;
 use dynflare_config::following::FollowEffect;
 use dynflare_config::{ConfigNotice, Settings};
 use dynflare_core::saved_state::SavedState;
+use dynflare_core::saved_state::notice::ShownNotices;
+use dynflare_engine::event::RecordOutcome;
 use dynflare_engine::round::RoundOutcome;
 use dynflare_report::address_notes::{self, AddressNote, LookedUpRecords};
 use dynflare_report::follow_status::FollowStatus;
@@ -15,33 +17,47 @@ use dynflare_report::human::DetailLevel;
 use itertools::Itertools;
 use std::io::{self, IsTerminal};
 
+/// The notices that a run prints after its records.
+#[derive(Default)]
+pub(super) struct LaterNotices {
+    pub(super) always: Vec<String>,
+    /// For a run that changes a record.
+    pub(super) with_change: Vec<String>,
+}
+
 /// Prints the notices that must precede the changes, and returns the others. An unattended update
-/// omits those that an earlier run has shown.
+/// omits those that an earlier run has shown. Without a state file, as with `docker run --rm`, it
+/// cannot know that, so it only prints reminders together with a change.
 pub(super) fn announce_notices(
     notices: &[ConfigNotice],
     command: RoundCommand,
     saved_state: &mut SavedState,
     output: &Output,
-) -> Vec<String> {
+) -> LaterNotices {
+    let is_interactive = is_interactive(command, output);
+    let may_repeat = !is_interactive && saved_state.notices == ShownNotices::default();
+
     let sentences =
         notices.iter().map(|notice| output.cleaner.mask_secrets(&notice.sentence())).collect_vec();
     let mut due = saved_state.notices.note_config_hints(&sentences, dynflare_engine::now());
 
-    let mut notes = Vec::new();
+    let mut later = LaterNotices::default();
     for (notice, sentence) in notices.iter().zip(&sentences) {
         let is_due = due.remove(sentence.as_str());
-        if !is_due && !is_interactive(command, output) {
+        if !is_due && !is_interactive {
             continue;
         }
 
         let text = notice.render(colour(&io::stderr()));
-        if notice.precedes_changes && output.detail > DetailLevel::Quiet {
+        if notice.is_reminder && may_repeat {
+            later.with_change.push(text);
+        } else if notice.precedes_changes && output.detail > DetailLevel::Quiet {
             output.error(&text);
         } else {
-            notes.push(text);
+            later.always.push(text);
         }
     }
-    notes
+    later
 }
 
 /// The notes about apps, about forwarded HTTPS records, and about what a plan does not show.
@@ -51,6 +67,9 @@ pub(super) fn about_round(run: &SingleRun, round: &RoundOutcome) -> Vec<String> 
 
     let mut notes =
         app_notes::select(&run.app_problems, round, &run.settings, &mut state, is_interactive);
+    if round.records.iter().any(|event| matches!(event.outcome, RecordOutcome::Changed(..))) {
+        notes.extend_from_slice(&run.reminders);
+    }
     notes.extend(find_https_notes(run.command, round, &run.settings, &state));
 
     if run.command != RoundCommand::Update {

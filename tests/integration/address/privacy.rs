@@ -55,6 +55,8 @@ async fn provider_only_allows_cloudflares_sources_the_router_and_the_interface()
         value["pool"].as_array().expect("a list").iter().all(|one| one["votes"] == true),
         "{value}"
     );
+
+    let ran = run_with_preset(BOTH, &["check"]).await.exits(0);
     let expected = "with `privacy` = provider-only, a single source determines your IP address: \
                     cloudflare, otherwise router, otherwise this machine";
     assert!(ran.stderr.starts_with(&format!("note: {expected}\n")), "{}", ran.stderr);
@@ -177,6 +179,8 @@ async fn provider_only_asks_cloudflare_first_then_the_users_source_and_no_others
             .run()
     };
     let ran = run("update").await.exits(0);
+    assert!(!ran.stderr.contains("single source"), "cron would mail this: {}", ran.stderr);
+    let ran = run("check").await.exits(0);
     assert!(
         ran.stderr
             .contains("a single source determines your IP address: cloudflare, otherwise self"),

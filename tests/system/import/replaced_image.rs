@@ -84,6 +84,7 @@ impl Container {
 
 const FAVONIA: &str = "CLOUDFLARE_API_TOKEN=SECRET; DOMAINS=home.example.org";
 const OZNU: &str = "API_KEY=SECRET; ZONE=example.org; SUBDOMAIN=home";
+const NO_POOL: &str = "DYNFLARE_POOL=; DYNFLARE_PANEL=";
 
 #[dynflare_testkit::test(multi_thread)]
 async fn the_options_only_apply_to_new_records() {
@@ -127,15 +128,90 @@ async fn a_new_name_next_to_proxied_ones_only_gets_the_safe_default_without_a_ch
 }
 
 #[dynflare_testkit::test(multi_thread)]
-async fn one_note_names_the_client_the_ignored_variables_and_the_import() {
+async fn the_log_names_the_client_the_ignored_variables_and_the_import() {
     let Some(container) = Container::new() else { return };
     let variables = format!("{FAVONIA}; PUID=1000; EMOJI=false; DUCKDNS_TOKEN=a; DB_PASSWORD=b");
 
-    let ran = container.run("update", &variables).exits(0);
-    let note = "note: using the environment variables of favonia/cloudflare-ddns, and ignoring \
-                DUCKDNS_TOKEN, EMOJI, PUID";
-    assert!(ran.stderr.starts_with(note) && ran.stderr.contains(IMPORT), "{ran:?}");
-    assert_eq!(ran.stderr.matches("note:").count(), 1, "{ran:?}");
+    let log = container.run("update -v", &variables).exits(0).stderr;
+    let note = "note: using the environment variables of favonia/cloudflare-ddns, and ignoring the \
+                credentials in DUCKDNS_TOKEN\n";
+    assert!(log.starts_with(note) && log.contains(IMPORT), "{log}");
+    assert!(log.contains("note: $PUID is ignored: the container runs as"), "{log}");
+    assert!(!log.contains("EMOJI") && !log.contains("DB_PASSWORD"), "{log}");
+}
+
+#[dynflare_testkit::test(multi_thread)]
+async fn a_record_that_is_created_again_follows_the_edited_proxy_variable() {
+    for before in ["PROXIED=false", "DELETE_ON_STOP=true", "PROXIED="] {
+        let Some(container) = Container::new() else { return };
+        let edited = format!("{FAVONIA}; PROXIED=true");
+        container.run("update", &format!("{FAVONIA}; {before}")).exits(0);
+
+        let log = container.run("update", &edited).exits(0).stderr;
+        let existing = container.record("home").expect("a record");
+        assert!(!existing.proxied && log.contains("use Cloudflare's dashboard"), "{log}");
+        container.run("update", &edited).exits(0).says("").warns("");
+
+        container.cloudflare.remove_record(&existing.id);
+        container.run("update", &edited).exits(0);
+        assert!(container.record("home").expect("a record").proxied, "{before}");
+    }
+}
+
+#[dynflare_testkit::test(multi_thread)]
+async fn a_source_on_the_machine_may_report_a_private_address() {
+    for (client, source) in [
+        (FAVONIA, "IP4_PROVIDER=local"),
+        (FAVONIA, "IP4_PROVIDER=local.iface:lan0"),
+        (FAVONIA, "IP4_PROVIDER=static:192.168.77.50"),
+        (OZNU, "INTERFACE=lan0"),
+    ] {
+        let Some(container) = Container::new() else { return };
+        let variables = format!("{client}; {NO_POOL}; IP6_PROVIDER=none; {source}");
+
+        container.run("update", &variables).exits(0);
+        assert_eq!(container.address("home").as_deref(), Some("192.168.77.50"), "{source}");
+    }
+}
+
+#[dynflare_testkit::test(multi_thread)]
+async fn all_permanent_addresses_of_an_interface_follow_a_new_prefix() {
+    let Some(container) = Container::new() else { return };
+    let variables =
+        format!("{FAVONIA}; {NO_POOL}; IP4_PROVIDER=none; IP6_PROVIDER=local.iface:lan0");
+    let addresses = |prefix: u8| ["a", "b"].map(|host| format!("2a00:1:2:{prefix}::{host}"));
+
+    for address in addresses(1) {
+        container.lab.ip(LabHost::HOME, &format!("addr add {address}/64 dev lan0 nodad"));
+        let record = FakeRecord::new("AAAA", "home.example.org", &address);
+        container.cloudflare.add_record("example.org", record);
+    }
+    container.run("update", &variables).exits(0);
+    assert_eq!(container.cloudflare.writes().len(), 0);
+
+    for (old, new) in addresses(1).into_iter().zip(addresses(2)) {
+        let lines = format!("addr del {old}/64 dev lan0\naddr add {new}/64 dev lan0 nodad");
+        container.lab.ip(LabHost::HOME, &lines);
+    }
+    container.run("update", &variables).exits(0);
+
+    let mut published = container.cloudflare.contents("example.org", "home.example.org", "AAAA");
+    published.sort();
+    assert_eq!(published, addresses(2));
+}
+
+#[dynflare_testkit::test(multi_thread)]
+async fn only_a_hostname_in_the_list_for_ipv6_gets_its_missing_aaaa_record() {
+    let Some(container) = Container::new() else { return };
+    let published = || container.cloudflare.contents("example.org", "home.example.org", "AAAA");
+    let variables = format!("{FAVONIA}; DYNFLARE_POOL=static:{ADDRESS},2a00:1::1");
+
+    container.run("update", &variables).exits(0);
+    assert_eq!(published(), [""; 0]);
+
+    let lists = "DOMAINS=; IP4_DOMAINS=home.example.org; IP6_DOMAINS=home.example.org";
+    container.run("update", &format!("{variables}; {lists}")).exits(0);
+    assert_eq!(published(), ["2a00:1::1"]);
 }
 
 #[dynflare_testkit::test(multi_thread)]

@@ -22,6 +22,7 @@ const MAX_LISTED_SOURCES: usize = 5;
 
 /// Runs `dynflare check`. With `-v`, it also shows the access that the configuration needs.
 pub fn run(settings: &Settings, environment: &Environment, output: &Output) -> Exit {
+    print_notices(settings.privacy_note.as_slice(), output);
     print_notices(sentinel::ineffective_setting_note(settings).as_slice(), output);
     print_notices(follow::ineffective_setting_note(settings).as_slice(), output);
 

@@ -127,6 +127,8 @@ pub struct Settings {
     pub loaded_files: FileVersions,
     /// The programs that have printed secrets.
     pub secret_programs: Vec<String>,
+    /// Who decides on the address with `privacy`. Only `check` and `doctor` show this.
+    pub privacy_note: Option<Diagnostic>,
     /// What the records need of their providers' quotas.
     pub(super) quota_usage: Vec<QuotaUsage>,
     /// All files that the configuration names.

@@ -3,7 +3,9 @@
 use crate::detection::{DetectionReport, SourceOutcome, TemporaryAddress};
 use crate::event::{RecordEvent, RecordOutcome};
 use crate::fault_text::explain_fault;
-use crate::network_state::{NetworkState, explain_dead_line, host_network_hint, no_connection};
+use crate::network_state::{
+    NetworkState, explain_dead_line, host_network_hint, no_connection, privacy_hint,
+};
 use crate::words::{
     format_wait, join_and, join_some, note, pluralize, refusal_cause, refusal_hint, values,
 };
@@ -433,6 +435,11 @@ fn detour_remedy(detour: &Detour) -> &'static str {
 pub fn detection_hint(detection: &DetectionReport) -> Option<Hint> {
     if let Some(reason) = hold_reason(detection).or_else(|| network_reason(detection)) {
         return reason.hint;
+    }
+    if detection.is_silent()
+        && let Some(hint) = privacy_hint(detection)
+    {
+        return Some(hint.into());
     }
     // The hint of the first failed service only counts if no service has answered.
     let hint = detection.failures().first().and_then(|(_, fault)| fault.hint.clone());

@@ -4,9 +4,11 @@
 use crate::detection::{DetectionReport, LocalRoute, SourceOutcome, SourceReport};
 use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::saved_state::RecordListKind;
 use dynflare_messages::container;
 use dynflare_messages::explanation::Explanation;
 use dynflare_messages::hint::Hint;
+use dynflare_messages::step;
 use dynflare_net::connection::local_address::{for_both_families, is_in_local_network};
 use dynflare_net::resource::Resource;
 use dynflare_net::system::resolv_conf::search_domain_hint;
@@ -90,6 +92,7 @@ impl NetworkState {
             Self::Offline => {
                 let hint = Hint::from(CHECK_CONNECTION)
                     .and(search_domain_hint().unwrap_or_default())
+                    .and(privacy_hint(report).unwrap_or_default())
                     .with_detail(
                         "if a firewall or DNS filter blocks the IP lookup services, allow those \
                          that `dynflare check -v` lists",
@@ -119,6 +122,19 @@ impl NetworkState {
         };
         Some(Explanation::new(cause, hint))
     }
+}
+
+/// How to get more sources if `privacy` has limited them. Adding some to `pool` would be an error.
+pub fn privacy_hint(report: &DetectionReport) -> Option<String> {
+    if !report.sources.iter().any(|source| source.is_for_privacy) {
+        return None;
+    }
+
+    let has_file = !matches!(step::current_list(), RecordListKind::Variable(_));
+    let setting = if has_file { "privacy = \"open\"" } else { "DYNFLARE_PRIVACY=open" };
+    Some(format!(
+        "to ask public IP lookup services, which then learn your IP address, set `{setting}`"
+    ))
 }
 
 /// Says that the Internet connection is down. `None` unless the detection shows that.

@@ -188,6 +188,8 @@ pub struct Source {
     pub vote: VotingRight,
     /// Whether a record that names it accepts a private address, if it is on this machine.
     pub allows_private: bool,
+    /// Whether `privacy` has chosen it in place of the default pool.
+    pub is_for_privacy: bool,
     /// Its groups in the default pool.
     pub groups: &'static [SharedRiskGroup],
     /// The only family to ask it for, if the user limits it.
@@ -211,6 +213,7 @@ impl Source {
             operator,
             vote,
             allows_private: true,
+            is_for_privacy: false,
             groups: &[],
             family: None,
             priorities,

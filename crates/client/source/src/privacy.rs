@@ -55,6 +55,10 @@ impl Source {
             Self::parse_spec(spec)
                 .expect("invariant: `router` and `interface` are valid specs, as a test checks")
         }));
+
+        for source in &mut pool {
+            source.is_for_privacy = true;
+        }
         pool
     }
 }

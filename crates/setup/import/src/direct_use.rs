@@ -57,7 +57,7 @@ pub(crate) fn convert_urls(urls: &str) -> Result<Vec<ConvertedTarget>, String> {
 }
 
 /// The differences from the other client that the user must know.
-pub(crate) fn differences(imported: &ImportedConfig) -> impl Iterator<Item = ConfigNotice> {
+fn differences(imported: &ImportedConfig) -> impl Iterator<Item = ConfigNotice> {
     let notices = imported.findings.iter().filter_map(finding_notice);
     notices.unique_by(|notice| notice.message().to_owned())
 }

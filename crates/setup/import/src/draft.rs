@@ -94,6 +94,8 @@ pub(crate) struct DraftRecord {
     pub(crate) name: String,
     /// Its families, which determine the record types.
     pub(crate) families: Families,
+    /// Whether the user has asked for each of its types separately.
+    pub(crate) has_written_types: bool,
     /// The options after the `?` of the record string.
     pub(crate) options: Vec<(&'static str, String)>,
     /// The sections that determine the sources of its IPv4 and its IPv6 address.
@@ -118,6 +120,7 @@ impl DraftRecord {
 
         self.full_name().contains('.')
             && has_all_types
+            && !self.has_written_types
             && is_in_zone
             && finds_zones(provider)
             && !provider.needs_account_per_record()
@@ -224,6 +227,14 @@ pub(crate) struct ImportDraft {
     pub(crate) tool: Tool,
     /// The sources on this machine from which the other program only accepts public addresses.
     pub(crate) public_only: BTreeSet<AddressSource>,
+    /// The sources on this machine that records name even if all have the same one, because the pool
+    /// would refuse a private address.
+    pub(crate) named_sources: BTreeSet<AddressSource>,
+    /// Whether the user has set Dynflare's own variable for the pool.
+    pub(crate) has_own_pool: bool,
+    /// The sections of a client that promises to ask no other IP lookup service than Cloudflare's,
+    /// unless its settings name one.
+    pub(crate) private_sections: BTreeSet<usize>,
     /// The variables of the containers, to which a file with settings can refer. `None` if the
     /// value is unknown, or differs between them.
     pub(crate) container_variables: BTreeMap<String, Option<String>>,
@@ -248,6 +259,7 @@ pub(crate) struct ImportDraft {
     /// The mark in the comments of all records.
     pub(crate) owner: OwnerMark,
     pub(crate) settings: Vec<DraftSetting>,
+    pub(crate) page_password: Option<DraftEntry>,
     pub(crate) accounts: Vec<DraftAccount>,
     pub(crate) records: Vec<DraftRecord>,
     pub(crate) sources: Vec<ImportedSource>,
@@ -364,6 +376,21 @@ impl ImportDraft {
     /// Reports a setting that was imported but behaves differently.
     pub(crate) fn report_changed(&mut self, scalar: &NamedScalar, reason: impl Into<String>) {
         self.report(ImportRemark::Changed, scalar, reason);
+    }
+
+    /// Like [`Self::report_changed`], for a remark about the configuration file. A switched container
+    /// has none.
+    pub(crate) fn report_in_file(&mut self, scalar: &NamedScalar, reason: impl Into<String>) {
+        if self.purpose != ImportPurpose::Switch {
+            self.report_changed(scalar, reason);
+        }
+    }
+
+    /// Like [`Self::report_changed`], for a remark that only a switched container gets.
+    pub(crate) fn report_switched(&mut self, scalar: &NamedScalar, reason: impl Into<String>) {
+        if self.purpose == ImportPurpose::Switch {
+            self.report_changed(scalar, reason);
+        }
     }
 
     /// Reports a setting that Dynflare does not need.

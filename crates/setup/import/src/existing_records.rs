@@ -31,6 +31,11 @@ const ONLY_CREATED: &str = "only the records that Dynflare has created are delet
                             existing ones are kept. The other client deletes its records when you \
                             stop it, so restart Dynflare right after that";
 
+const DASHBOARD_DECIDES: &str = "it only applies to the records that Dynflare creates; to turn the \
+                                 proxy of an existing record on or off, use Cloudflare's dashboard";
+const EXISTING_KEPT: &str =
+    "only the records that Dynflare has created are deleted when it stops; existing ones are kept";
+
 impl ImportDraft {
     /// Reports how an imported option affects existing records, where the other program differs.
     pub(crate) fn report_existing_records(
@@ -40,13 +45,22 @@ impl ImportDraft {
         value: &str,
         scalar: &NamedScalar,
     ) {
+        // After a switch, the options leave existing records alone.
+        if self.purpose == ImportPurpose::Switch {
+            match key {
+                // `DELETE_ON_STOP` can imply this option.
+                "proxied" if scalar.key == "PROXIED" => {
+                    self.report_changed(scalar, DASHBOARD_DECIDES)
+                }
+                "on_stop" => self.report_changed(scalar, EXISTING_KEPT),
+                _ => {}
+            }
+            return;
+        }
+
         // Dynflare runs the commands of the original by the same rules. A write-only provider has
         // no existing records to compare.
-        // After a switch, the options leave existing records alone.
-        if self.tool == Tool::Dynflare
-            || provider.adapter == AdapterKind::Push
-            || self.purpose == ImportPurpose::Switch
-        {
+        if self.tool == Tool::Dynflare || provider.adapter == AdapterKind::Push {
             return;
         }
 

@@ -78,7 +78,7 @@ fn table_text(target: &DraftTarget) -> Result<String, &'static str> {
 }
 
 /// Separates URLs. A URL can contain commas, so they only count before the scheme of another one.
-fn separate(text: &str) -> Vec<String> {
+pub(crate) fn separate(text: &str) -> Vec<String> {
     let mut urls: Vec<String> = Vec::new();
     for word in text.lines().flat_map(words_before_comment) {
         for (index, part) in word.split(',').enumerate() {

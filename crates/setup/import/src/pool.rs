@@ -5,9 +5,13 @@
 //! public services, and each record with a source of its own names it in the option `source`. A
 //! record whose source is not supported is left out and reported, so that no record gets the
 //! address of another.
+//!
+//! favonia's client promises that only Cloudflare learns the address. If no setting names another
+//! web service, `privacy` keeps that promise.
 
 use crate::draft::{AddressSource, DraftEntry, DraftRecord, Families, ImportDraft, ImportedSource};
 use crate::numbering::NameCounts;
+use crate::source::{CLOUDFLARE, CLOUDFLARE_DNS};
 use crate::toml_text::TomlValues;
 use crate::tree::NamedScalar;
 use dynflare_net::account_field::FieldVisibility;
@@ -34,11 +38,29 @@ fn is_unknown(source: &AddressSource) -> bool {
     matches!(source, AddressSource::Unknown(_))
 }
 
+fn is_other_web_service(source: &AddressSource) -> bool {
+    match source {
+        AddressSource::Public(name) => name != CLOUDFLARE && name != CLOUDFLARE_DNS,
+        _ => is_web(source),
+    }
+}
+
+/// Which public IP lookup services the new configuration asks.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum PublicLookups {
+    /// All records have sources of their own.
+    #[default]
+    None,
+    OnlyCloudflare,
+    Vote,
+}
+
 /// The settings for the sources of the new configuration. Empty if the defaults are enough.
 #[derive(Default)]
 pub(crate) struct ImportedPool {
     /// `pool`, and the rules for an agreement.
     pub(crate) settings: TomlValues,
+    pub(crate) lookups: PublicLookups,
     /// The tables of sources and uplinks, with their names.
     pub(crate) tables: Vec<(String, TomlValues)>,
     /// The header with the login of a source, by the name of its table.
@@ -126,9 +148,13 @@ impl ImportDraft {
         let records = self.take_sourced_records();
         let mut pool = ImportedPool::default();
 
+        // An unknown source may report a private address, too. A pool that the user has chosen must
+        // still replace the common source.
+        let must_be_named = |source: &AddressSource| {
+            is_unknown(source) || (self.named_sources.contains(source) && !self.has_own_pool)
+        };
         match records.iter().map(|(_, sources)| sources).all_equal_value().ok().cloned() {
-            // An unknown source may report a private address, which the pool would refuse.
-            Some(sources) if !sources.is_empty() && !sources.iter().any(is_unknown) => {
+            Some(sources) if !sources.is_empty() && !sources.iter().any(must_be_named) => {
                 self.records = records.into_iter().map(|(record, _)| record).collect();
                 self.set_common_sources(&sources, &mut pool);
             }
@@ -139,6 +165,9 @@ impl ImportDraft {
             pool.add_login(source);
         }
         pool.tables.extend(self.uplink_tables());
+
+        // Dynflare's own variables have priority.
+        pool.settings.retain(|(key, _)| self.settings.iter().all(|setting| setting.key != *key));
         pool
     }
 
@@ -158,7 +187,7 @@ impl ImportDraft {
             if record.families == Families::Both && !v4.is_empty() && v6.is_empty() {
                 let reason = "A and AAAA have different sources; if this machine has no IPv6, \
                               remove the AAAA record";
-                self.report_changed(&record.label, reason);
+                self.report_in_file(&record.label, reason);
             }
             match record.families {
                 Families::Both if v4 != v6 => records.extend([
@@ -203,7 +232,7 @@ impl ImportDraft {
         );
         let used = self.sources_of(&self.records);
         if let Some(source) = used.first() {
-            self.report_changed(&source.scalar, reason);
+            self.report_in_file(&source.scalar, reason);
         }
 
         self.report_private_addresses(&used);
@@ -215,15 +244,13 @@ impl ImportDraft {
         let reason = "if this source reports a private address, as in a LAN or a VPN, the update \
                       fails until you add its network to `allow`";
         for source in sources.iter().filter(|source| source.accepts_private) {
-            self.report_changed(&source.scalar, reason);
+            self.report_in_file(&source.scalar, reason);
         }
     }
 
     /// Adds the records, each with the option `source` unless it uses the panel.
     fn set_record_sources(&mut self, records: Vec<SourcedRecord>, pool: &mut ImportedPool) {
-        let of_panel = records.iter().filter(|(_, sources)| sources.is_empty());
-        let of_panel = of_panel.map(|(record, _)| record.clone()).collect_vec();
-        self.report_panel(&of_panel);
+        self.choose_lookups(&records, pool);
         pool.public_only = std::mem::take(&mut self.public_only);
 
         for (mut record, sources) in records {
@@ -248,7 +275,7 @@ impl ImportDraft {
                 "it keeps its own address source in the option `source`, which may also report a \
                  private address"
             };
-            self.report_changed(&record.label, reason);
+            self.report_in_file(&record.label, reason);
             record.options.push(("source", pool.option_value(source)));
             self.records.push(record);
         }
@@ -258,6 +285,43 @@ impl ImportDraft {
         let mut refusing = self.sources_of(&self.records);
         refusing.retain(|imported| pool.public_only.contains(&imported.source));
         self.report_private_addresses(&refusing);
+    }
+
+    /// Chooses the public services for the records without a source of their own.
+    fn choose_lookups(&mut self, records: &[SourcedRecord], pool: &mut ImportedPool) {
+        let of_panel = records.iter().filter(|(_, sources)| sources.is_empty());
+        let of_panel = of_panel.map(|(record, _)| record.clone()).collect_vec();
+        let Some(first) = of_panel.first() else { return };
+
+        let is_private = |record: &&DraftRecord| {
+            record.sections.iter().any(|section| self.private_sections.contains(section))
+        };
+        let (private, others): (Vec<_>, Vec<_>) = of_panel.iter().partition(is_private);
+        let all = records.iter().map(|(record, _)| record.clone()).collect_vec();
+        let sources = self.sources_of(&all);
+
+        if others.is_empty() && !sources.iter().any(|one| is_other_web_service(&one.source)) {
+            pool.lookups = PublicLookups::OnlyCloudflare;
+            // With `privacy`, the router is a source, so the default would subscribe to its events.
+            pool.settings =
+                vec![("privacy", "provider-only".into()), ("router_events", "listen".into())];
+
+            let reason = "as before, only Cloudflare learns your IP address; to let several \
+                          independent IP lookup services vote instead, remove `privacy`";
+            return self.report_in_file(&first.label, reason);
+        }
+
+        pool.lookups = PublicLookups::Vote;
+        // Own variables have replaced the services, and are imported as they are.
+        if self.has_own_pool {
+            return;
+        }
+        self.report_panel(&of_panel);
+        if let Some(record) = private.first() {
+            let reason = "by default, the old client only asks Cloudflare for your IP address, but \
+                          with these settings, Dynflare asks several IP lookup services";
+            self.report_in_file(&record.label, reason);
+        }
     }
 
     /// An uplink is named after its interface, which requests to providers use as well.

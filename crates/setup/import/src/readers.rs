@@ -15,9 +15,11 @@ mod expression;
 mod godns;
 mod inadyn;
 mod openwrt;
+mod own_variables;
 mod oznu;
 mod reasons;
 mod recognition;
+mod switched;
 mod timothymiller;
 mod update_url;
 
@@ -32,6 +34,7 @@ use crate::substitution::KnownVariables;
 use crate::toml_text::assignment;
 use crate::tool::Tool;
 use crate::tree::NamedScalar;
+pub(crate) use cloudflare::is_single_run;
 use itertools::Itertools as _;
 use recognition::ImportFileKind;
 use std::rc::Rc;
@@ -179,6 +182,7 @@ fn read_containers(
         let Some(variables) = variables else { continue };
         let mut variables = draft.ledger.variables(label.place, variables);
         variables.is_incomplete = is_incomplete;
+        variables.is_of_container = true;
         read_variables(draft, tool, &variables, network)?;
         if tool.reads_variables() {
             of_containers.push(std::mem::take(&mut draft.settings));
@@ -197,7 +201,7 @@ fn set_common_settings(draft: &mut ImportDraft, of_containers: &[Vec<DraftSettin
 
     for setting @ DraftSetting { key, value, label } in of_containers.iter().flatten() {
         if counts[&text(setting)] < of_containers.len() {
-            let remark = if matches!(*key, "owner" | "proxy") {
+            let remark = if matches!(*key, "allow" | "deny" | "owner" | "pool" | "proxy") {
                 ImportRemark::Lost
             } else {
                 ImportRemark::Ignored
@@ -226,6 +230,14 @@ pub(crate) fn read_variables(
         draft.time_zone = variables.peek("TZ").and_then(|text| time_zone(&text));
     }
 
+    // After a switch, Dynflare's own variables and those such as `TZ` still apply to the container.
+    let is_switch = draft.purpose == ImportPurpose::Switch;
+    let has_own_variables =
+        !is_switch && matches!(tool, Tool::Duckdns | Tool::Dynflare | Tool::Favonia | Tool::Oznu);
+    if has_own_variables {
+        own_variables::read(draft, variables);
+    }
+
     let known = match tool {
         Tool::Ddns => ddns::read_variables(draft, variables),
         Tool::DdnsUpdater => ddns_updater::read_variables(draft, variables)?,
@@ -240,9 +252,16 @@ pub(crate) fn read_variables(
     };
 
     draft.report_network(network, start);
-    // After a switch, variables such as `TZ` still apply to the container.
-    let common = if draft.purpose == ImportPurpose::Switch { &[] } else { COMMON_VARIABLES };
-    draft.close_ledger(&[known, common], tool.name())
+    draft.has_own_pool |= variables.has("DYNFLARE_POOL");
+
+    let remarks: &[KnownSettings] = if is_switch {
+        &[switched::of_client(tool), switched::IMAGE, known]
+    } else if has_own_variables {
+        &[known, own_variables::KNOWN, COMMON_VARIABLES]
+    } else {
+        &[known, COMMON_VARIABLES]
+    };
+    draft.close_ledger(remarks, tool.name())
 }
 
 /// The value of `TZ` without the quotes that a list in a Compose file keeps. `None` if it has

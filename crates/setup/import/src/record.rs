@@ -159,6 +159,7 @@ impl ImportDraft {
             zone,
             name,
             families,
+            has_written_types: false,
             options: self.supported_options(provider, imported_record.options),
             sections: [self.section; 2],
             label: label.with_text(""),
@@ -210,7 +211,12 @@ impl ImportDraft {
             return;
         };
 
+        // These clients create a missing record of each type that the user lists.
+        let creates_each_type =
+            matches!(self.tool, Tool::Favonia | Tool::Oznu | Tool::Timothymiller);
         let known = &mut self.records[*index];
+        known.has_written_types |= creates_each_type && known.families != record.families;
+
         for (position, family) in [Families::V4, Families::V6].into_iter().enumerate() {
             if record.families.overlaps(family) && !known.families.overlaps(family) {
                 known.families = Families::Both;

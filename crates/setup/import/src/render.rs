@@ -6,7 +6,7 @@ use crate::finding::{
 };
 use crate::numbering::NameCounts;
 use crate::place::ImportPlace;
-use crate::pool::ImportedPool;
+use crate::pool::{ImportedPool, PublicLookups};
 use crate::source::{PLACEHOLDER, PLACEHOLDER_EXAMPLE};
 use crate::toml_text::{TomlValues, assignment, quoted};
 use crate::tool::Tool;
@@ -45,6 +45,7 @@ pub struct ImportedConfig {
     pub files: Vec<String>,
     /// The key of each setting in lower case, after its place.
     pub keys: BTreeSet<(ImportPlace, String)>,
+    pub(crate) lookups: PublicLookups,
     /// The lines of the configuration, each with the index of the secret that it ends with.
     lines: Vec<(String, Option<usize>)>,
 }
@@ -173,7 +174,7 @@ pub(crate) fn is_reference(text: &str) -> bool {
 /// Converts a draft to the final result.
 pub(crate) fn render_draft(mut draft: ImportDraft) -> ImportedConfig {
     let pool = draft.choose_pool();
-    let config = config_without_lines(&mut draft);
+    let config = ImportedConfig { lookups: pool.lookups, ..config_without_lines(&mut draft) };
     let accounts = account_names(&draft);
     let source_place =
         draft.sources.first().map_or(ImportPlace::start_of(0), |source| source.scalar.place);
@@ -285,6 +286,9 @@ impl Writer<'_> {
             let line = assignment(setting.key, &setting.value) + " ";
             self.commented_line(&line, &self.draft.origin_of_setting(setting));
         }
+        if let Some(password) = &self.draft.page_password {
+            self.entry("", password);
+        }
     }
 
     fn account_tables(&mut self, names: &BTreeMap<usize, String>) {
@@ -369,7 +373,7 @@ impl Writer<'_> {
         format!("{account}:{}:{}:{}", record.zone, record.families.types(), record.name)
     }
 
-    /// Writes a key. The file of a secret is named after it.
+    /// Writes a key, of a table unless that is empty. The file of a secret is named after it.
     fn entry(&mut self, table: &str, DraftEntry { key, value, visibility, place }: &DraftEntry) {
         self.origin = *place;
         let (text, origin) = match value {
@@ -393,7 +397,7 @@ impl Writer<'_> {
             }
         };
 
-        let config_key = format!("{table}.{key}");
+        let config_key = if table.is_empty() { key.clone() } else { format!("{table}.{key}") };
         let file = self.secret_files.next(&secret_file_name(&config_key));
         self.config.lines.push((format!("{key} = "), Some(self.config.secrets.len())));
         self.config.origins.push(self.origin);
@@ -431,6 +435,7 @@ const ENCODED: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'.')
     .remove(b'*')
     .remove(b':')
+    .remove(b'?')
     .remove(b'(')
     .remove(b')');
 

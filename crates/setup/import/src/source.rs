@@ -3,7 +3,7 @@
 //! Most programs ask a single web service. Dynflare instead asks a panel of independent services
 //! and accepts the answer of a majority, so the panel replaces every well-known service. The user's
 //! own sources (an interface, a command, a file, a private server) are kept and used alone, as
-//! before. `pool` assigns them to the records.
+//! before. `pool` assigns them to the records, and keeps favonia's promise to ask only Cloudflare.
 
 use crate::draft::{
     AddressSource, DraftValue, Families, ImportDraft, ImportPurpose, ImportedSource,
@@ -26,6 +26,10 @@ pub(crate) const PLACEHOLDER: &str = "<to be filled in>";
 
 /// A replacement for [`PLACEHOLDER`] that is valid as both.
 pub(crate) const PLACEHOLDER_EXAMPLE: &str = "command:example";
+
+/// The names of Cloudflare's own services in [`AddressSource::Public`].
+pub(crate) const CLOUDFLARE: &str = "Cloudflare";
+pub(crate) const CLOUDFLARE_DNS: &str = "Cloudflare's DNS";
 
 /// Domains of public services. Their subdomains count as well.
 const PUBLIC: &[&str] = &[
@@ -182,6 +186,11 @@ pub(crate) fn classify_command(text: &str) -> AddressSource {
     })
 }
 
+fn is_command(source: &AddressSource) -> bool {
+    matches!(source, AddressSource::Script(_))
+        || matches!(source, AddressSource::Custom(spec) if spec.starts_with("command:"))
+}
+
 /// Whether the source is a file, or has a fixed address that is not public.
 fn may_name_private_address(source: &AddressSource) -> bool {
     let AddressSource::Custom(spec) = source else { return false };
@@ -264,17 +273,9 @@ impl ImportDraft {
         source: AddressSource,
         scalar: &NamedScalar,
     ) {
-        let is_local = match &source {
-            AddressSource::Script(_) => true,
-            AddressSource::Custom(spec) => {
-                spec.starts_with("interface") || spec.starts_with("command:")
-            }
-            AddressSource::Page(..)
-            | AddressSource::WithLogin(..)
-            | AddressSource::Public(_)
-            | AddressSource::Unknown(_)
-            | AddressSource::Unsupported => false,
-        };
+        let is_command = is_command(&source);
+        let is_local = is_command
+            || matches!(&source, AddressSource::Custom(spec) if spec.starts_with("interface"));
 
         let source = self.copyable_source(source, scalar);
 
@@ -286,6 +287,11 @@ impl ImportDraft {
 
         let scalar = scalar.with_text("");
         let accepts_private = (is_local && !refuses_private) || may_name_private_address(&source);
+        // A switched container has no file in which its user could allow a private address.
+        if accepts_private && !is_command && matches!(self.tool, Tool::Favonia | Tool::Oznu) {
+            self.named_sources.insert(source.clone());
+        }
+
         let section = self.section;
         self.sources.push(ImportedSource { families, source, scalar, section, accepts_private });
     }

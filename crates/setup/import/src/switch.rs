@@ -3,9 +3,11 @@
 //!
 //! The readers are those of `dynflare import`. Unlike a file, the environment also has variables
 //! for other programs, for example from a shared `env_file`, so an unknown one is no error. A known
-//! one is, if Dynflare would write other records without it.
+//! one is, if Dynflare would write other records without it. Every other difference is among the
+//! [`notices`].
 
-use crate::direct_use::differences;
+mod notices;
+
 use crate::draft::{ClientNetwork, DraftValue, ImportDraft, ImportPurpose};
 use crate::files::InputFiles;
 use crate::place::ImportPlace;
@@ -18,15 +20,9 @@ use crate::{
 };
 use dynflare_config::converters::{ClientVariables, ConvertedVariables};
 use dynflare_config::origin::{ConfigInput, ConfigLocation, ConfigText};
-use dynflare_config::{ConfigNotice, Diagnostic, Environment};
+use dynflare_config::{Diagnostic, Environment};
 use dynflare_messages::step::ReplacedClient;
 use itertools::Itertools as _;
-
-/// The variables that the images of these clients read, and that have no effect in ours.
-const IMAGE_VARIABLES: [&str; 2] = ["PGID", "PUID"];
-
-/// The values of `UPDATE_CRON` for a single run. The last two are its former names.
-const SINGLE_RUN: [&str; 3] = ["@once", "@disabled", "@nevermore"];
 
 /// Converts the variables. `None` if they select no client.
 pub(crate) fn convert_variables(environment: &Environment) -> Option<ClientVariables> {
@@ -70,11 +66,9 @@ impl ClientSelection {
         let lines = imported.line_origins(&document);
         let lines = lines.map(|(start, origin)| (start, locations[origin.file].clone())).collect();
 
-        let mut notices = vec![self.notice(&imported, environment)];
-        notices.extend(differences(&imported));
-
-        let schedule = environment.setting("UPDATE_CRON").unwrap_or_default().trim();
-        let runs_once = self.tool == Tool::Favonia && SINGLE_RUN.contains(&schedule);
+        let notices = notices::all(self, &imported, environment);
+        let schedule = environment.setting("UPDATE_CRON").unwrap_or_default();
+        let runs_once = self.tool == Tool::Favonia && readers::is_single_run(schedule);
         Ok(ConvertedVariables { document, lines, runs_once, notices })
     }
 
@@ -134,31 +128,6 @@ impl ClientSelection {
             Some(text) if self.has_hostnames(name) => ConfigLocation::of_text(input, text),
             _ => ConfigText::secret_location(input),
         }
-    }
-
-    /// The note that names the client, its ignored variables, and the import.
-    fn notice(&self, imported: &ImportedConfig, environment: &Environment) -> ConfigNotice {
-        let mut ignored = Vec::new();
-        for finding in &imported.findings {
-            if !matches!(finding.kind, ImportFindingKind::Changed | ImportFindingKind::Unknown) {
-                ignored.push(finding.key());
-            }
-        }
-        ignored.extend(environment.names().filter(|name| IMAGE_VARIABLES.contains(name)));
-
-        let is_used = |name: &&str| self.credentials.contains(&without_file(name));
-        ignored
-            .extend(environment.credential_variables().into_iter().filter(|name| !is_used(name)));
-
-        let mut message = format!("using the environment variables of {}", self.client);
-        if !ignored.is_empty() {
-            message.extend([", and ignoring ", &ignored.iter().sorted().dedup().join(", ")]);
-        }
-        let hint = format!(
-            "to change your hostnames in the web UI or with commands, {}",
-            ReplacedClient::import_step()
-        );
-        ConfigNotice::new_note(message, None).with_hint(hint).before_changes()
     }
 }
 

@@ -129,6 +129,7 @@ impl ImportDraft {
             }
         }
         self.set_expression(text, scalar);
+        self.report_switched_times(scalar);
 
         // `schedule_timezone` is only valid together with `schedule`.
         let is_scheduled = self.settings.iter().any(|setting| setting.key == "schedule");
@@ -138,6 +139,23 @@ impl ImportDraft {
         {
             self.set("schedule_timezone", name, scalar);
         }
+    }
+
+    /// Reports that the checks do not keep exactly to these times.
+    fn report_switched_times(&mut self, scalar: &NamedScalar) {
+        let regular_checks = match self.settings.iter().find(|one| TIME_SETTINGS.contains(&one.key))
+        {
+            Some(setting) if setting.key == "interval" => {
+                "the interval counts from the last check, and ends up to 13 % early"
+            }
+            Some(_) => "each check comes up to 30 seconds late",
+            None => return,
+        };
+        let reason = format!(
+            "{regular_checks}; Dynflare also updates your records as soon as it notices a new IP \
+             address"
+        );
+        self.report_switched(scalar, reason);
     }
 
     /// Sets the times in front of a command in a crontab. Other commands have none.

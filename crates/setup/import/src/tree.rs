@@ -270,6 +270,14 @@ impl NamedScalar {
             _ => None,
         }
     }
+
+    /// The value without the quotes that Compose keeps in a list such as `- ZONE="example.org"`.
+    /// Empty quotes stay, because an empty name would silently become the zone itself.
+    pub(crate) fn unquoted(&self) -> Self {
+        let inside = |quote| self.text.strip_prefix(quote)?.strip_suffix(quote);
+        let unquoted = ['"', '\''].into_iter().find_map(inside).filter(|text| !text.is_empty());
+        self.with_text(unquoted.unwrap_or(&self.text))
+    }
 }
 
 /// Converts offsets in a text to places.

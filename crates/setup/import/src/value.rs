@@ -73,8 +73,9 @@ impl DraftValue {
         }
     }
 
-    /// The remark for a value that is needed, but not known.
-    pub(crate) fn unknown_reason(&self) -> String {
+    /// The remark for a value that is needed, but not known. Only a container gets values from
+    /// another imported file.
+    pub(crate) fn unknown_reason(&self, is_of_container: bool) -> String {
         let subject = match self {
             Self::Absent(description) => description.clone(),
             Self::Reference(reference) if reference.starts_with("env:") => {
@@ -82,10 +83,12 @@ impl DraftValue {
             }
             Self::Literal(_) | Self::Reference(_) => "the content of the file".to_owned(),
         };
-        format!(
-            "{subject} is not known: set it yourself, or import the file that sets it as well, \
-             such as `.env`"
-        )
+        let step = if is_of_container {
+            "set it yourself, or import the file that sets it as well, such as `.env`"
+        } else {
+            "write the value into a copy of this file, and import that"
+        };
+        format!("{subject} is not known: {step}")
     }
 }
 

@@ -271,6 +271,29 @@ impl SwitchedHost {
         }
     }
 
+    /// Edits a variable of one service of each client, and recreates these containers.
+    fn edit_hostnames(&self, number: u8) {
+        let [ipv4, _] = addresses(number);
+        let edited = compose_file()
+            .replace("dual.example.org\n", "dual.example.org added.example.org\n")
+            .replace("SUBDOMAIN=cloud", "SUBDOMAIN=renamed")
+            .replace("SUBDOMAINS=first,second", "SUBDOMAINS=first,second,fourth");
+        self.host.docker.write("compose.yaml", &edited);
+        self.host.docker.succeed(span(MIGRATION_GUIDE, "docker compose up --detach"));
+
+        for (name, is_proxied) in [("added.example.org", true), ("renamed.example.org", false)] {
+            let find = || {
+                let mut records = self.records().into_iter();
+                records.find(|record| record.name == name && record.rtype == "A")
+            };
+            let record = wait_for_blocking(find, Option::is_some).expect("a record");
+            assert_eq!((&record.content, record.proxied), (&ipv4, is_proxied), "{name}");
+        }
+        let fourth = || self.duckdns.lock().expect("no panic").get("fourth").cloned();
+        wait_for_blocking(fourth, |address| address.as_ref() == Some(&ipv4));
+        self.wait_until_healthy();
+    }
+
     fn wait_until_healthy(&self) {
         for name in service_names() {
             let status = format!("docker exec work-{name}-1 dynflare status");
@@ -326,6 +349,8 @@ async fn the_services_keep_their_records_and_follow_the_address_even_without_the
     switched.start();
     switched.follow_new_addresses(46);
     assert_logs_name_the_clients(&switched.logs());
+
+    switched.edit_hostnames(46);
 }
 
 #[track_caller]

@@ -103,7 +103,6 @@ impl<'a> ConfigReader<'a> {
         self.check_pool(&pool.value, &rules, &records, privacy_limit.as_ref());
         if let Some(limit) = &privacy_limit {
             limit.check_families(&pool.value, &records, self);
-            self.add(limit.notice(&pool.value, &rules));
         }
         self.mark_as_depending_on_run(first_of_vote);
 
@@ -137,6 +136,7 @@ impl<'a> ConfigReader<'a> {
 
         let mut settings = Settings {
             has_leftover_variables: !leftovers.is_empty(),
+            privacy_note: privacy_limit.map(|limit| limit.notice(&pool.value, &rules)),
             restart_reason: None,
             refused_app_names: Vec::new(),
             named_files,

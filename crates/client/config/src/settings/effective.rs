@@ -130,9 +130,12 @@ fn add_field_rows(
 }
 
 fn add_record_rows(settings: &Settings, rows: &mut Vec<EffectiveSetting>) {
-    // A name without a type is one row, as the user has written it.
+    // A name without a type is one row, as the user has written it. The hostnames in a variable of
+    // another client all have the same location.
     let mut records = settings.records.iter().collect_vec();
-    records.dedup_by(|next, first| next.is_name_only() && next.location == first.location);
+    records.dedup_by(|next, first| {
+        next.is_name_only() && next.location == first.location && next.text == first.text
+    });
 
     for (index, record) in records.into_iter().enumerate() {
         let name = format!("records[{index}]");

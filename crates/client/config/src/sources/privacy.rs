@@ -38,10 +38,9 @@ impl AllowedOperators {
 
         let operators =
             records.iter().filter_map(|record| source_operator(&record.account, layers));
-        Some(Self {
-            operators: operators.sorted().dedup().collect(),
-            location: layers.location("privacy").cloned(),
-        })
+        // No variable of another client contains the setting.
+        let location = layers.location("privacy").filter(|_| layers.replaced_client.is_none());
+        Some(Self { operators: operators.sorted().dedup().collect(), location: location.cloned() })
     }
 
     /// The default pool.

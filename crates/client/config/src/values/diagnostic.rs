@@ -32,6 +32,8 @@ pub struct Diagnostic {
     pub precedes_changes: bool,
     /// Whether `doctor` shows this note without `-v`.
     pub is_prominent: bool,
+    /// Whether this note only confirms what the user expects.
+    pub is_reminder: bool,
     /// Whether a run with other variables, options or rights may not have this error.
     pub depends_on_run: bool,
 }
@@ -58,6 +60,7 @@ impl Diagnostic {
             exposes_secret: false,
             precedes_changes: false,
             is_prominent: false,
+            is_reminder: false,
             depends_on_run: false,
         }
     }
@@ -74,8 +77,22 @@ impl Diagnostic {
         self
     }
 
-    /// Marks the note as one that `doctor` shows without `-v`. There are no warnings about a valid
-    /// configuration, because they would change the exit code of `doctor` for a set-up that works.
+    /// The same as a warning. That changes the exit code of `doctor`, so it is only for a part of
+    /// the set-up that does not work.
+    #[must_use]
+    pub fn into_warning(mut self) -> Self {
+        self.problem.level = ProblemLevel::Warning;
+        self
+    }
+
+    /// Marks the note as one that only confirms what the user expects, and is not worth a mail from
+    /// cron in each run.
+    #[must_use]
+    pub fn into_reminder(self) -> Self {
+        Self { is_reminder: true, ..self }
+    }
+
+    /// Marks the note as one that `doctor` shows without `-v`.
     #[must_use]
     pub fn prominent(self) -> Self {
         Self { is_prominent: true, ..self }

@@ -25,7 +25,7 @@ pub fn judge_quotas(settings: &Settings) -> Vec<Finding> {
 pub fn judge(settings: &Settings, notices: &[Diagnostic], cleaner: &Cleaner) -> Vec<Finding> {
     let quota_notes = settings.daemon_quota_notes();
     let mut findings = Vec::new();
-    for notice in notices {
+    for notice in notices.iter().chain(&settings.privacy_note) {
         if notice.exposes_secret || quota_notes.contains(notice) {
             continue;
         }

@@ -7,7 +7,9 @@ use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::problem::ProblemLevel;
 use dynflare_report::cause::{detection_hint, no_address, why_not_agreed};
 use dynflare_report::detection::DetectionReport;
-use dynflare_report::network_state::{explain_dead_line, host_network_hint, missing_family_hint};
+use dynflare_report::network_state::{
+    explain_dead_line, host_network_hint, missing_family_hint, privacy_hint,
+};
 use dynflare_report::words::pluralize;
 
 /// The finding about the agreement on one address family over one uplink.
@@ -83,11 +85,11 @@ fn count_agreeing_operators(report: &DetectionReport) -> Option<usize> {
 fn judge_redundancy(report: &DetectionReport, agreeing: usize) -> Finding {
     let quorum = report.verdict().quorum;
     if quorum == 1 && report.verdict().panel == 1 {
+        let step = privacy_hint(report).unwrap_or_else(|| {
+            "add IP lookup services to the setting `pool`, and increase `panel`".to_owned()
+        });
         return finding(report, ProblemLevel::Note, "your IP address comes from a single source")
-            .hint(
-                "no action needed if you trust it; otherwise, add IP lookup services to the \
-                 setting `pool`, and increase `panel`",
-            );
+            .hint(format!("no action needed if you trust it; otherwise, {step}"));
     }
 
     let summary =

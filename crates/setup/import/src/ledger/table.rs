@@ -38,6 +38,8 @@ pub(crate) struct SettingTable {
     is_case_sensitive: bool,
     /// Whether further settings are in a file that cannot be read.
     pub(crate) is_incomplete: bool,
+    /// Whether these are the variables of a container, which can use those of other imported files.
+    pub(crate) is_of_container: bool,
 }
 
 impl Ledger {
@@ -92,6 +94,7 @@ impl Ledger {
             layers: vec![Rc::new(settings)],
             is_case_sensitive,
             is_incomplete: false,
+            is_of_container: false,
         }
     }
 }
@@ -185,7 +188,8 @@ impl SettingTable {
     ) -> Option<NamedScalar> {
         match &node.value {
             NodeValue::Indirect(value) => {
-                self.ledger.report(remark, name, place, &value.unknown_reason());
+                let reason = value.unknown_reason(self.is_of_container);
+                self.ledger.report(remark, name, place, &reason);
             }
             NodeValue::List(_) | NodeValue::Map(_) => {
                 self.ledger.fail(

@@ -2,10 +2,10 @@
 //! the same.
 
 use crate::draft::{AddressSource, DraftEntry, Families, ImportDraft, ImportPurpose};
-use crate::finding::ImportRemark::{Caution, Ignored, Lost, Needless};
+use crate::finding::ImportRemark::{Ignored, Lost, Needless};
 use crate::ledger::{ImportedCredentials, KnownSettings, SettingTable};
-use crate::readers::expression;
 use crate::readers::reasons::{FAMILY_OF_REQUESTS, LOG};
+use crate::readers::{expression, own_variables};
 use crate::record::{ImportedRecord, ImportedZone, given_options};
 use crate::target::DraftTarget;
 use crate::text::{split_pair, text_before};
@@ -13,6 +13,7 @@ use crate::tool::Tool;
 use crate::tree::NamedScalar;
 use crate::{mapping, shoutrrr, source};
 use itertools::Itertools as _;
+use std::net::IpAddr;
 
 const KNOWN: KnownSettings = &[
     (
@@ -79,18 +80,31 @@ const KNOWN: KnownSettings = &[
     ),
 ];
 
-/// <https://github.com/favonia/cloudflare-ddns/blob/41c28477/docs/designs/features/local-iface-multi-address.markdown>
-const ONE_ADDRESS: &str = "recent versions of favonia's client publish all addresses of the \
-                           interface, but this source selects one; to update all of them, add \
-                           `?all` to the imported source, as in `interface:eth0?all`, and write \
-                           `dynflare` into the comment of each record";
+const ALL_ADDRESSES: &str = "Dynflare leaves out temporary and deprecated addresses, and private \
+                             ones next to a public one; if the old client has published these, \
+                             delete their records";
+const PERMANENT_ADDRESS: &str = "Dynflare prefers a public address of the interface with the \
+                                 default route, and skips temporary ones";
+const PLAIN_ADDRESS: &str = "Dynflare only uses one address from this source, and the update fails \
+                             if that has a prefix length";
+
+/// The values of `UPDATE_CRON` for a single run. The last two are its former names.
+const SINGLE_RUN: [&str; 3] = ["@once", "@disabled", "@nevermore"];
 
 /// The variables with lists of names, and the families of these names.
 const NAME_VARIABLES: [(&str, Families); 3] =
     [("DOMAINS", Families::Both), ("IP4_DOMAINS", Families::V4), ("IP6_DOMAINS", Families::V6)];
 
+/// Whether favonia's client exits after one update with this value of `UPDATE_CRON`.
+pub(crate) fn is_single_run(schedule: &str) -> bool {
+    SINGLE_RUN.contains(&schedule.trim())
+}
+
 /// Reads the variables of one container.
 pub(super) fn read_variables(draft: &mut ImportDraft, variables: &SettingTable) -> KnownSettings {
+    if draft.tool == Tool::Favonia && !own_variables::has_own_vote(variables) {
+        draft.private_sections.insert(draft.section);
+    }
     read_times(draft, variables);
     read_notifications(draft, variables);
 
@@ -147,16 +161,17 @@ fn add_records(
     for (list, families) in lists {
         let enabled = Families::from_switches(has_v4 && families.v4(), has_v6 && families.v6());
         let Some(families) = enabled else {
-            let reason = "this IP version is disabled, so these hostnames are not imported";
+            let reason = "this IP version is disabled, so these hostnames are left out";
             draft.report_ignored(list, reason);
             continue;
         };
 
         for entry in split_names(&list.text) {
             let (name, host_ids) = match entry.split_once('{') {
-                Some((name, attributes)) => (name.trim(), host_ids(draft, list, attributes)),
-                None => (entry.trim(), Some(Vec::new())),
+                Some((name, attributes)) => (name, host_ids(draft, list, attributes)),
+                None => (entry, Some(Vec::new())),
             };
+            let name = &expression::with_plain_dots(name);
             let mut options = common_options.clone();
             if let Some(condition) = &proxied_condition
                 && let Some(proxied) = evaluate_condition(draft, condition, name)
@@ -233,26 +248,34 @@ fn evaluate_condition(
     condition: &NamedScalar,
     name: &str,
 ) -> Option<NamedScalar> {
+    // An invalid hostname is reported with its record.
+    let name = expression::parse_name(name)?;
     let has_inclusive_sub = draft.tool == Tool::Timothymiller;
-    let is_true = expression::is_true(&condition.text, name, has_inclusive_sub)
+    let is_true = expression::is_true(&condition.text, &name, has_inclusive_sub)
         .or_else(|| condition.as_bool());
-    let reason = "expected true, false or a condition such as `is(www.example.org)`";
+
+    let reason =
+        "expected true, false or a condition with valid hostnames, such as `is(www.example.org)`";
     let is_true = draft.require(is_true, condition, reason)?;
     Some(condition.with_text(&is_true.to_string()))
 }
 
-/// Splits a list of names at commas, except inside `{…}`.
-fn split_names(text: &str) -> impl Iterator<Item = &str> {
-    let mut depth = 0_usize;
-    let is_separator = move |c: char| {
-        match c {
-            '{' | '[' => depth += 1,
-            '}' | ']' => depth = depth.saturating_sub(1),
-            _ => {}
-        }
-        matches!(c, ',' | '\n') && depth == 0
-    };
-    text.split(is_separator).filter(|entry| !entry.trim().is_empty())
+/// Splits a list of names at commas and spaces, except in front of `{…}` and inside it.
+fn split_names(text: &str) -> Vec<&str> {
+    let mut entries = Vec::new();
+    let mut rest = text.trim_start_matches(expression::is_separator);
+    while !rest.is_empty() {
+        let name_end = rest.find(|c| c == '{' || expression::is_separator(c)).unwrap_or(rest.len());
+        let end = if rest[name_end..].trim_start().starts_with('{') {
+            rest.find('}').map_or(rest.len(), |at| at + 1)
+        } else {
+            name_end
+        };
+
+        entries.push(&rest[..end]);
+        rest = rest[end..].trim_start_matches(expression::is_separator);
+    }
+    entries
 }
 
 /// The host parts of `{hostid6=[::1,mac(00-00-5e-00-53-01)]}`.
@@ -269,8 +292,13 @@ fn host_ids(
     let value = draft.require(value, scalar, reason)?;
 
     let value = value.trim().trim_start_matches('[').trim_end_matches(']');
-    let id = |text: &str| text.trim().replace('-', ":");
-    Some(value.split(',').map(id).filter(|id| !id.is_empty() && id != "preserve").collect())
+    let ids = value.split(',').map(|id| id.trim().replace('-', ":")).filter(|id| !id.is_empty());
+    let (preserved, ids): (Vec<_>, Vec<_>) = ids.partition(|id| id == "preserve");
+
+    let is_supported = preserved.is_empty() || ids.is_empty();
+    let reason = "`preserve` cannot be combined with other values of `hostid6`; write this \
+                  machine's own host part instead, such as `::1`";
+    draft.require(is_supported.then_some(ids), scalar, reason)
 }
 
 /// Adds the address source of a family, if one is set. Returns whether the family is enabled.
@@ -292,34 +320,66 @@ pub(super) fn add_address_source(
             );
             return false;
         }
-        "cloudflare.trace" | "cloudflare" | "" => AddressSource::Public("Cloudflare".to_owned()),
-        "cloudflare.doh" => AddressSource::Public("Cloudflare's DNS".to_owned()),
+        "cloudflare.trace" | "cloudflare" | "" => {
+            AddressSource::Public(source::CLOUDFLARE.to_owned())
+        }
+        "cloudflare.doh" => AddressSource::Public(source::CLOUDFLARE_DNS.to_owned()),
         "ipify" => AddressSource::Public("ipify".to_owned()),
-        "local" => AddressSource::Custom("interface".to_owned()),
+        "local" => {
+            draft.report_switched(scalar, PERMANENT_ADDRESS);
+            AddressSource::Custom("interface".to_owned())
+        }
+        "local.iface" if draft.tool == Tool::Favonia => {
+            draft.report_changed(scalar, ALL_ADDRESSES);
+            AddressSource::Custom(format!("interface:{}?all", rest.trim()))
+        }
         "local.iface" | "local.iface.stable" => {
-            if draft.tool == Tool::Favonia {
-                draft.report(Caution, scalar, ONE_ADDRESS);
-            }
             AddressSource::Custom(format!("interface:{}", rest.trim()))
         }
         "url" => source::classify_url(rest.trim()),
         "url.via4" if families == Families::V4 => source::classify_url(rest.trim()),
         "url.via6" if families == Families::V6 => source::classify_url(rest.trim()),
         "url.via4" | "url.via6" => draft.unsupported_source(scalar, FAMILY_OF_REQUESTS),
-        "static" | "literal" => {
-            let bare = rest.split(',').map(|one| text_before(one.trim(), '/')).join(",");
-            AddressSource::Custom(format!("static:{bare}"))
-        }
+        "static" | "literal" => static_source(draft, families, scalar, rest),
         "file" => AddressSource::Custom(format!("file:{}", rest.trim())),
         _ => draft.unsupported_source(scalar, "unknown address source"),
     };
+
+    if let AddressSource::Custom(spec) = &source
+        && (spec.starts_with("file:") || spec.starts_with("url:"))
+    {
+        draft.report_switched(scalar, PLAIN_ADDRESS);
+    }
     draft.add_source(families, source, scalar);
     true
 }
 
+/// The source for a list of fixed addresses, which can have prefix lengths.
+fn static_source(
+    draft: &mut ImportDraft,
+    families: Families,
+    scalar: &NamedScalar,
+    list: &str,
+) -> AddressSource {
+    let bare = list.split(',').map(|one| text_before(one.trim(), '/')).unique().collect_vec();
+
+    let addresses = bare.iter().filter_map(|text| text.parse::<IpAddr>().ok());
+    if !addresses.map(|address| address.is_ipv4()).all_unique() {
+        return draft.unsupported_source(scalar, "only one fixed address is supported");
+    }
+    if families == Families::V6 && list.contains('/') {
+        let reason = "the prefix length is ignored; for `hostid6`, set IP6_DEFAULT_PREFIX_LEN";
+        draft.report_changed(scalar, reason);
+    }
+    AddressSource::Custom(format!("static:{}", bare.join(",")))
+}
+
 fn read_times(draft: &mut ImportDraft, variables: &SettingTable) {
     if let Some(scalar) = variables.harmless_scalar("UPDATE_CRON") {
-        draft.set_schedule(&scalar);
+        // A switched container makes a single run by itself.
+        if draft.purpose != ImportPurpose::Switch || !is_single_run(&scalar.text) {
+            draft.set_schedule(&scalar);
+        }
     }
     // `schedule_timezone` is only valid together with `schedule`.
     if draft.settings.iter().any(|setting| setting.key == "schedule")
@@ -332,7 +392,9 @@ fn read_times(draft: &mut ImportDraft, variables: &SettingTable) {
         {
             Some(seconds) => draft.set("deadline", crate::time::format_duration(seconds), &scalar),
             None => {
-                draft.report_ignored(&scalar, "`deadline` must be between 1 second and 5 minutes");
+                let reason =
+                    "the time limit must be between 1 second and 5 minutes, so the default applies";
+                draft.report_ignored(&scalar, reason);
             }
         }
     }
@@ -347,6 +409,9 @@ fn read_notifications(draft: &mut ImportDraft, variables: &SettingTable) {
     }
 
     let Some(scalar) = variables.harmless_scalar("SHOUTRRR") else { return };
+    // favonia's client only starts if the file has the same URLs.
+    variables.harmless_scalar("SHOUTRRR_FILE");
+
     for (text, place) in scalar.text.lines().zip(scalar.place.onwards()) {
         let urls = text.split_whitespace().map(|url| url.trim_matches(','));
         for url in urls.take_while(|url| !url.starts_with('#')).filter(|url| !url.is_empty()) {

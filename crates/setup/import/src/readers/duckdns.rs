@@ -1,7 +1,7 @@
 //! Reads the variables of linuxserver's duckdns
 //! (<https://docs.linuxserver.io/images/docker-duckdns/>).
 
-use crate::draft::{AddressSource, Families, ImportDraft};
+use crate::draft::{AddressSource, Families, ImportDraft, ImportPurpose};
 use crate::finding::ImportRemark::{Lost, Needless};
 use crate::ledger::{KnownSettings, SettingTable};
 use crate::mapping;
@@ -42,7 +42,10 @@ pub(super) fn read_variables(draft: &mut ImportDraft, variables: &SettingTable) 
     } else {
         ("Duck DNS", variables.label("SUBDOMAINS"))
     };
-    draft.add_source(families, AddressSource::Public(source.to_owned()), &label);
+    // After a switch, the first line of the log says who is asked.
+    if draft.purpose != ImportPurpose::Switch {
+        draft.add_source(families, AddressSource::Public(source.to_owned()), &label);
+    }
 
     let provider = NamedScalar::new("TOKEN", names.place, "duckdns");
     let credentials = token.map(|token| ("token", token)).into_iter().collect();

@@ -1,21 +1,38 @@
 //! Evaluates conditions on names, such as `is(example.org) || !sub(example.com)`, which both
 //! programs named cloudflare-ddns support.
 
+use dynflare_core::name::DomainName;
+use dynflare_net::text::idn;
+
 /// The deepest permitted nesting of parentheses.
 const MAX_DEPTH: usize = 32;
 
 /// Whether the condition is true for this name. `None` if it is invalid. `sub(d)` matches the names
 /// below `d`, and also `d` itself if `has_inclusive_sub`.
-pub(super) fn is_true(condition: &str, name: &str, has_inclusive_sub: bool) -> Option<bool> {
-    let name = name.trim_end_matches('.').to_lowercase();
+pub(super) fn is_true(condition: &str, name: &DomainName, has_inclusive_sub: bool) -> Option<bool> {
     let mut reader = Reader { rest: condition.trim(), name, has_inclusive_sub };
     let value = reader.read_or(0)?;
     reader.rest.is_empty().then_some(value)
 }
 
+/// Whether a character separates the names in a list.
+pub(super) fn is_separator(c: char) -> bool {
+    c == ',' || c.is_whitespace()
+}
+
+/// A name with ASCII dots (RFC 3490 §3.1), and without those around it.
+pub(super) fn with_plain_dots(name: &str) -> String {
+    name.trim().replace(['。', '．', '｡'], ".").trim_matches('.').to_owned()
+}
+
+/// Parses a name in any of its spellings.
+pub(super) fn parse_name(name: &str) -> Option<DomainName> {
+    DomainName::parse(&idn::to_ascii(&with_plain_dots(name))?).ok()
+}
+
 struct Reader<'c> {
     rest: &'c str,
-    name: String,
+    name: &'c DomainName,
     has_inclusive_sub: bool,
 }
 
@@ -26,12 +43,19 @@ impl Reader<'_> {
         true
     }
 
-    /// Whether the function `is` or `sub` is true for the name with this argument.
-    fn is_match(&self, function: &str, zone: &str) -> bool {
-        match self.name.strip_suffix(zone) {
-            None => false,
-            Some("") => function == "is" || self.has_inclusive_sub,
-            Some(labels) => function == "sub" && labels.ends_with('.'),
+    /// Whether the function `is` or `sub` is true for the name with this argument. `None` if that is
+    /// invalid: counting it as false would create a record without the proxy.
+    fn is_match(&self, function: &str, argument: &str) -> Option<bool> {
+        let is_root = with_plain_dots(argument).is_empty();
+        if is_root {
+            return Some(function == "sub");
+        }
+
+        let zone = parse_name(argument)?;
+        if *self.name == zone {
+            Some(function == "is" || self.has_inclusive_sub)
+        } else {
+            Some(function == "sub" && self.name.is_within(&zone))
         }
     }
 
@@ -72,9 +96,12 @@ impl Reader<'_> {
             "is" | "sub" => {
                 let (inside, rest) = self.rest.strip_prefix('(')?.split_once(')')?;
                 self.rest = rest.trim_start();
-                let mut zones =
-                    inside.split(',').map(|zone| zone.trim().trim_end_matches('.').to_lowercase());
-                Some(zones.any(|zone| !zone.is_empty() && self.is_match(word, &zone)))
+
+                let mut has_match = false;
+                for argument in inside.split(is_separator).filter(|text| !text.is_empty()) {
+                    has_match |= self.is_match(word, argument)?;
+                }
+                Some(has_match)
             }
             _ => None,
         }
@@ -83,7 +110,11 @@ impl Reader<'_> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use super::parse_name;
+
+    fn is_true(condition: &str, name: &str, has_inclusive_sub: bool) -> Option<bool> {
+        super::is_true(condition, &parse_name(name).expect(name), has_inclusive_sub)
+    }
 
     #[test]
     fn evaluates_conditions_on_names() {
@@ -95,6 +126,16 @@ mod tests {
             ("sub(example.org)", "a.b.example.org", Some(true)),
             ("sub(example.org)", "badexample.org", Some(false)),
             ("!is(example.org) && (sub(example.org) || false)", "x.example.org", Some(true)),
+            ("is(a.example.org b.example.org)", "b.example.org", Some(true)),
+            ("is(Bücher.example.org)", "xn--bcher-kva.example.org", Some(true)),
+            ("sub(xn--bcher-kva.example.org.)", "www.bücher.example.org", Some(true)),
+            ("is(日本｡co｡jp)", "日本.co.jp", Some(true)),
+            ("is(*.example.org)", "a.example.org", Some(false)),
+            ("sub(example.org)", "*.example.org", Some(true)),
+            ("sub(.)", "example.org", Some(true)),
+            ("is()", "example.org", Some(false)),
+            ("is(example.org, a..example.org)", "example.org", None),
+            ("is('example.org')", "example.org", None),
             ("is(example.org", "example.org", None),
             ("yes", "example.org", None),
             ("", "example.org", None),

@@ -22,6 +22,9 @@ const KNOWN: KnownSettings = &[
     ),
 ];
 
+const ONE_ADDRESS: &str = "if the interface has several addresses, Dynflare prefers a public one, \
+                           and skips temporary and deprecated ones";
+
 /// Reads the variables of one container.
 pub(super) fn read_variables(draft: &mut ImportDraft, variables: &SettingTable) -> KnownSettings {
     if let Some(scalar) = variables.harmless_scalar("CRON") {
@@ -69,13 +72,13 @@ fn credentials(variables: &SettingTable) -> ImportedCredentials {
 
 /// The zone. `None` if it is not known, as when a file has priority.
 fn zone(variables: &SettingTable) -> Option<NamedScalar> {
-    let zone = unquoted_name(variables, "ZONE");
+    let zone = variables.scalar("ZONE").map(|zone| zone.unquoted());
     if variables.has("ZONE_FILE") { None } else { zone }
 }
 
 /// The name relative to the zone. `None` if it is not known, as when a file has priority.
 fn subdomain(variables: &SettingTable, zone: Option<&NamedScalar>) -> Option<NamedScalar> {
-    let subdomain = unquoted_name(variables, "SUBDOMAIN");
+    let subdomain = variables.scalar("SUBDOMAIN").map(|name| name.unquoted());
     if variables.has("SUBDOMAIN_FILE") {
         return None;
     }
@@ -86,16 +89,6 @@ fn subdomain(variables: &SettingTable, zone: Option<&NamedScalar>) -> Option<Nam
     if is_apex { zone.map(|zone| zone.with_text("@")) } else { subdomain }
 }
 
-/// In a list such as `- ZONE="example.org"`, Compose keeps the quotes as part of the value.
-fn unquoted_name(variables: &SettingTable, key: &str) -> Option<NamedScalar> {
-    let name = variables.scalar(key)?;
-    let inside = |quote| name.text.strip_prefix(quote)?.strip_suffix(quote);
-
-    // An empty name would silently become the zone itself.
-    let unquoted = ['"', '\''].into_iter().find_map(inside).filter(|text| !text.is_empty());
-    Some(name.with_text(unquoted.unwrap_or(&name.text)))
-}
-
 fn read_source(draft: &mut ImportDraft, variables: &SettingTable, families: Families) {
     if variables.has("CUSTOM_LOOKUP_CMD") {
         if let Some(scalar) = draft.source_setting(families, variables, "CUSTOM_LOOKUP_CMD") {
@@ -103,5 +96,6 @@ fn read_source(draft: &mut ImportDraft, variables: &SettingTable, families: Fami
         }
     } else if let Some(scalar) = draft.source_setting(families, variables, "INTERFACE") {
         draft.add_interface(families, &scalar);
+        draft.report_switched(&scalar, ONE_ADDRESS);
     }
 }

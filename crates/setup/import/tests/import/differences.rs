@@ -171,8 +171,8 @@ fn a_private_address_that_only_the_other_client_accepts_gets_a_remark() {
         (ddclient("use=cmd, cmd=/bin/address"), true),
         (ddclient("use=ip, ip=192.168.1.5"), true),
         (ddclient("use=ip, ip=100.64.1.5"), true),
-        (format!("{FAVONIA}IP4_PROVIDER=local\nIP6_PROVIDER=none"), true),
         // Dynflare accepts the private address, too.
+        (format!("{FAVONIA}IP4_PROVIDER=local\nIP6_PROVIDER=none"), false),
         (ddns_go_with_both(INTERFACE, "gettype: url"), false),
         // Neither client gets or accepts one.
         (ddclient("use=ip, ip=93.184.215.14"), false),
@@ -187,8 +187,37 @@ fn a_private_address_that_only_the_other_client_accepts_gets_a_remark() {
 
 #[test]
 fn an_interface_of_favonia_gets_the_option_for_all_addresses() {
-    let report = one(&format!("{FAVONIA}IP6_PROVIDER=local.iface:eth0")).report();
-    assert!(report.contains("`interface:eth0?all`"), "{report}");
+    let text = configuration(&one(&format!("{FAVONIA}IP6_PROVIDER=local.iface:eth0")));
+    assert!(text.contains("?source=interface:eth0?all\""), "{text}");
+}
+
+#[test]
+fn only_cloudflare_is_asked_unless_another_imported_client_needs_more() {
+    let ddclient = |source: &str| format!("{source}\nprotocol=duckdns, password=t a.duckdns.org\n");
+
+    for (source, is_private) in [
+        ("use=if, if=eth0", true),
+        ("use=web", false),
+        ("use=web, web=https://ip.example.net/", false),
+    ] {
+        let imported = files(&[("ddns.env", FAVONIA), ("ddclient.conf", &ddclient(source))]);
+        let report = imported.report();
+
+        assert_eq!(configuration(&imported).contains("provider-only"), is_private, "{source}");
+        assert_eq!(report.contains("the old client only asks Cloudflare"), !is_private, "{report}");
+    }
+}
+
+#[test]
+fn only_a_container_gets_the_advice_to_import_the_file_with_its_variables() {
+    let script = "#!/bin/sh\nsource .env\nexport CF_API_TOKEN=t\nexport DOMAINS=${NAME}\n";
+    let container = "docker run -e CF_API_TOKEN=t -e DOMAINS=${NAME} favonia/cloudflare-ddns\n";
+
+    for (text, has_advice) in [(script, false), (container, true)] {
+        let report = one(text).report();
+        assert!(report.contains("the variable `NAME` is not known"), "{report}");
+        assert_eq!(report.contains("import the file that sets it"), has_advice, "{report}");
+    }
 }
 
 #[test]

@@ -1,0 +1,123 @@
+//! Reads Dynflare's own variables next to those of a client.
+//!
+//! A user has replaced the image of a Compose service, and added `DYNFLARE_PAGE_PASSWORD` or
+//! `DYNFLARE_PRIVACY` to it. The service that the import prints has none of the old variables, so
+//! their values must become settings.
+
+use crate::draft::{DraftEntry, DraftValue, ImportDraft};
+use crate::finding::ImportRemark::{Ignored, Needless};
+use crate::ledger::{KnownSettings, SettingTable};
+use crate::render::is_reference;
+use crate::tree::NamedScalar;
+use crate::{notification_urls, shoutrrr};
+use dynflare_config::{ConfigKey, KEYS, PAGE_PASSWORD_VARIABLES};
+use dynflare_net::account_field::FieldVisibility;
+use std::net::IpAddr;
+use toml_edit::Value;
+
+pub(super) const KNOWN: KnownSettings = &[
+    ("DYNFLARE_IN_CONTAINER", Needless, "Dynflare's image sets it"),
+    ("DYNFLARE_STATE_DIR", Ignored, "the new service has its own state directory"),
+    (
+        "DYNFLARE_*",
+        Ignored,
+        "the configuration has no setting for it; if you still need it, also set it for the new \
+         service",
+    ),
+];
+
+/// The variables with which a user has chosen who is asked for the address.
+const VOTE_VARIABLES: [&str; 5] =
+    ["DYNFLARE_PANEL", "DYNFLARE_POOL", "DYNFLARE_PRIVACY", "DYNFLARE_QUORUM", "DYNFLARE_RULE"];
+
+/// The settings whose variables contain a list.
+const LISTS: [&str; 6] = ["allow", "deny", "listen", "listen_names", "listen_proxies", "pool"];
+
+/// Whether the user has chosen who is asked for the address.
+pub(super) fn has_own_vote(variables: &SettingTable) -> bool {
+    VOTE_VARIABLES.iter().any(|name| variables.has(name))
+}
+
+/// Converts the variables. They have priority over the client's, so they must be read first.
+pub(super) fn read(draft: &mut ImportDraft, variables: &SettingTable) {
+    for key in KEYS {
+        match key.name {
+            "records" | "state_dir" => {}
+            "page_password" => read_password(draft, variables),
+            _ => read_setting(draft, variables, key),
+        }
+    }
+
+    if let Some(urls) = variables.harmless_scalar("DYNFLARE_NOTIFY") {
+        for url in notification_urls::separate(&urls.unquoted().text) {
+            shoutrrr::add(draft, &urls.with_text(&url));
+        }
+    }
+}
+
+fn read_setting(draft: &mut ImportDraft, variables: &SettingTable, key: &ConfigKey) {
+    let name = format!("DYNFLARE_{}", key.name.to_ascii_uppercase());
+    let Some(scalar) = variables.scalar(&name) else { return };
+    let scalar = scalar.unquoted();
+
+    match key.name {
+        "ca_file" => draft.set_ca_file(&scalar),
+        "owner" => draft.set_owner(&scalar),
+        "proxy" if scalar.text != "none" => draft.set_proxy(&scalar, "http"),
+        _ => draft.set(key.name, typed_value(key, &scalar), &scalar),
+    }
+}
+
+/// A variable is only text, but a setting in the file has a type.
+fn typed_value(key: &ConfigKey, scalar: &NamedScalar) -> Value {
+    let default = key.default.unwrap_or_default();
+    let is_number = key.name == "quorum" || default.parse::<i64>().is_ok();
+
+    if LISTS.contains(&key.name) {
+        Value::from_iter(list_items(scalar))
+    } else if is_number && let Ok(number) = scalar.text.parse::<i64>() {
+        number.into()
+    } else if matches!(default, "true" | "false")
+        && let Some(flag) = scalar.as_bool()
+    {
+        flag.into()
+    } else {
+        scalar.text.as_str().into()
+    }
+}
+
+/// The items of a list. An address after a comma belongs to the `static:` before it.
+fn list_items(scalar: &NamedScalar) -> Vec<String> {
+    let mut items: Vec<String> = Vec::new();
+    for NamedScalar { text, .. } in scalar.split(&[',', '\n']) {
+        match items.last_mut() {
+            Some(last) if last.starts_with("static:") && text.parse::<IpAddr>().is_ok() => {
+                last.extend([",", &text]);
+            }
+            _ => items.push(text),
+        }
+    }
+    items
+}
+
+fn read_password(draft: &mut ImportDraft, variables: &SettingTable) {
+    let Some(password) = variables.credential_or_file(PAGE_PASSWORD_VARIABLES[0]) else { return };
+    let value = match password.value {
+        DraftValue::Literal(text) if is_reference(&text) => DraftValue::Reference(text),
+        value => value,
+    };
+
+    match &draft.page_password {
+        Some(first) if first.value == value => {}
+        Some(_) => {
+            let reason = "the web UI has one password, and gets that of the first container";
+            draft.report_ignored(&password.scalar, reason);
+        }
+        None => {
+            let key = "page_password".to_owned();
+            let visibility = FieldVisibility::Secret;
+            let place = password.scalar.place;
+            draft.page_password = Some(DraftEntry { key, value, visibility, place });
+        }
+    }
+}

@@ -1,0 +1,200 @@
+//! A container in which only the image was replaced: what its variables do, and what an import of
+//! its service keeps.
+
+use crate::support::import::{private, run};
+use crate::support::program::dynflare;
+use dynflare_config::KEYS;
+use dynflare_testkit::folder::Folder;
+use dynflare_testkit::harness::TestOutput;
+use itertools::Itertools as _;
+use std::fs;
+
+const FAVONIA: &str = "CLOUDFLARE_API_TOKEN=token; DOMAINS=a.example.org";
+
+/// Runs a command in a container with these variables.
+fn in_container(folder: &Folder, command: &str, variables: &str) -> TestOutput {
+    let file = folder.file("secret", "correct-horse");
+    private(&file);
+
+    let mut command = dynflare([command])
+        .env("DYNFLARE_IN_CONTAINER", "true")
+        .env("DYNFLARE_STATE_DIR", folder.path())
+        .env("XDG_CONFIG_HOME", folder.path());
+    for (name, value) in variables.split("; ").filter_map(|pair| pair.split_once('=')) {
+        let value = value.replace("FILE", &file.to_string_lossy()).replace("\\n", "\n");
+        command = command.env(name, value);
+    }
+    command.run_blocking()
+}
+
+/// The key and the value in each row of `dynflare config`, without its origin.
+fn settings(output: &TestOutput) -> Vec<String> {
+    let row = |line: &str| {
+        line.split("  ").map(str::trim).filter(|cell| !cell.is_empty()).take(2).join(" ")
+    };
+    output.stdout.lines().map(row).collect()
+}
+
+#[test]
+fn each_documented_variable_has_the_same_effect_or_is_named_or_stops_the_container() {
+    let folder = Folder::new();
+    let path =
+        concat!(env!("CARGO_MANIFEST_DIR"), "/tests/integration/import/switched_variables.txt");
+    let table = fs::read_to_string(path).expect("the file is part of the checkout");
+
+    let mut client = "";
+    let mut defaults = Vec::new();
+    let mut failures = Vec::new();
+    for row in table.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
+        if row.starts_with('[') {
+            client = row.trim_matches(['[', ']']);
+            defaults = settings(&in_container(&folder, "config", client).exits(0));
+            continue;
+        }
+
+        let cells = row.split(" | ").collect_vec();
+        let variables = format!("{client}; {}", cells[0]);
+        let check = in_container(&folder, "check", &variables);
+        let name = format!("${}", row.split('=').next().expect("a name"));
+
+        let is_named = |reason: &str| {
+            check.stderr.lines().any(|line| line.contains(&name) && line.contains(reason))
+        };
+        let has_effect = |text: &str| {
+            let found = settings(&in_container(&folder, "config", &variables));
+            if text == "-" { found == defaults } else { found.iter().any(|one| one.contains(text)) }
+        };
+        let is_as_expected = match cells[1..] {
+            ["same", text] => check.code == 0 && !is_named("") && has_effect(text),
+            ["named", reason, text] => check.code == 0 && is_named(reason) && has_effect(text),
+            ["stops", reason] => check.code == 2 && is_named(reason),
+            _ => panic!("invalid row: {row}"),
+        };
+        if !is_as_expected {
+            failures.push(format!("{row}\n{}", check.stderr));
+        }
+    }
+    assert!(!client.is_empty() && failures.is_empty(), "{}", failures.join("\n"));
+}
+
+#[test]
+fn the_first_line_says_who_learns_the_address() {
+    let only_cloudflare = "only Cloudflare learns your IP address";
+    let vote = "asks several public IP lookup services";
+
+    for (variables, expected, privacy) in [
+        (FAVONIA.to_owned(), Some(only_cloudflare), "provider-only"),
+        (format!("{FAVONIA}; IP6_PROVIDER=local"), Some(only_cloudflare), "provider-only"),
+        (format!("{FAVONIA}; IP4_PROVIDER=ipify"), Some(vote), "open"),
+        (format!("{FAVONIA}; IP6_PROVIDER=url:https://ip.example.net/"), Some(vote), "open"),
+        ("API_KEY=token; ZONE=example.org".to_owned(), Some(vote), "open"),
+        ("TOKEN=token; SUBDOMAINS=first".to_owned(), Some(vote), "open"),
+        ("API_KEY=token; ZONE=example.org; INTERFACE=eth0".to_owned(), None, "open"),
+        // These users have chosen for themselves, and their containers must still work.
+        (format!("{FAVONIA}; DYNFLARE_PRIVACY=open"), None, "open"),
+        (format!("{FAVONIA}; DYNFLARE_POOL=ipify,akamai,desec"), None, "open"),
+        (format!("{FAVONIA}; DYNFLARE_QUORUM=4"), Some(vote), "open"),
+    ] {
+        let output = in_container(&Folder::new(), "config", &variables).exits(0);
+        let line = output.stderr.lines().next().expect("a note");
+
+        assert!(line.starts_with("note: using the environment variables of "), "{line}");
+        let found = [only_cloudflare, vote].into_iter().find(|text| line.contains(text));
+        assert_eq!(found, expected, "{variables}");
+        assert_eq!(line.contains("`DYNFLARE_PRIVACY=open`"), privacy != "open", "{line}");
+
+        let settings = settings(&output);
+        assert!(settings.contains(&format!("privacy {privacy}")), "{variables}: {settings:?}");
+        assert!(settings.contains(&"router_events listen".to_owned()), "{settings:?}");
+    }
+}
+
+#[test]
+fn an_own_pool_still_replaces_the_interface() {
+    let variables = "API_KEY=token; ZONE=example.org; INTERFACE=eth0; DYNFLARE_POOL=interface:eth1";
+    let settings = settings(&in_container(&Folder::new(), "config", variables).exits(0));
+
+    for row in ["pool interface:eth1", "records[0] cloudflare:example.org:A:@"] {
+        assert!(settings.contains(&row.to_owned()), "{settings:?}");
+    }
+}
+
+/// Imports a service with Dynflare's image and these variables. Returns the report.
+fn import(folder: &Folder, variables: &str) -> String {
+    let lines = variables.split("; ").map(|pair| format!("      - '{pair}'")).join("\n");
+    let service = format!("services:\n  ddns:\n    image: dynflare\n    environment:\n{lines}\n");
+    folder.file("compose.yml", &service);
+    run(folder.path(), &["import", "compose.yml", "--output", "dynflare.toml"]).exits(0).stderr
+}
+
+#[test]
+fn the_import_keeps_the_password_and_the_privacy() {
+    for (choice, privacy) in [("", "provider-only"), ("; DYNFLARE_PRIVACY=open", "open")] {
+        let folder = Folder::new();
+        let variables = format!(
+            "{FAVONIA}; DYNFLARE_PAGE_PASSWORD=correct-horse; DYNFLARE_DEBUG=true; \
+             DYNFLARE_NOTIFY=ntfy://ntfy.example.net/made-up{choice}"
+        );
+
+        let report = import(&folder, &variables);
+        for text in [
+            "`DYNFLARE_DEBUG`: the configuration has no setting for it",
+            "its history starts anew",
+            "end it with `docker compose kill ddns` before",
+        ] {
+            assert!(report.contains(text), "{text}: {report}");
+        }
+
+        let read = |name: &str| fs::read_to_string(folder.path().join(name)).expect(name);
+        let config = read("dynflare.toml");
+        assert!(config.contains("page_password = \"file:dynflare.secrets/page_password\""));
+        assert!(config.contains("[notify.ntfy]"), "{config}");
+        assert!(!format!("{config}{report}").contains("correct-horse"), "{config}{report}");
+        assert_eq!(read("dynflare.secrets/page_password").trim_end(), "correct-horse");
+
+        let output = run(folder.path(), &["config", "--config", "dynflare.toml"]).exits(0);
+        assert!(settings(&output).contains(&format!("privacy {privacy}")), "{output:?}");
+    }
+}
+
+#[test]
+fn the_import_keeps_the_value_of_each_own_setting() {
+    let example = |key: &str, default: &str| {
+        Some(match (key, default) {
+            // These have tests of their own, or exclude `interval`.
+            ("ca_file" | "page_password" | "records" | "state_dir", _) => return None,
+            ("lease" | "schedule" | "schedule_timezone", _) => return None,
+            ("allow" | "deny" | "listen_proxies", _) => "10.0.0.0/8,192.168.0.0/16",
+            ("listen", _) => "127.0.0.1:8001,127.0.0.1:8002",
+            ("listen_names", _) => "a.example.net,b.example.net",
+            ("on_no_address" | "on_stop", _) => "delete",
+            ("owner", _) => "attic",
+            ("pool", _) => "static:11.22.33.44,2a00:1::1,ipify,desec",
+            ("privacy", _) => "open",
+            ("proxy", _) => "http://proxy.example.net:3128",
+            ("router_events", _) => "off",
+            ("rule", _) => "plurality",
+            (_, "true") => "off",
+            (_, "false") => "yes",
+            _ if default.ends_with(['s', 'm', 'h']) && default.len() < 4 => "2m",
+            _ => "2",
+        })
+    };
+    let variable = |key: &dynflare_config::ConfigKey| {
+        let value = example(key.name, key.default?)?;
+        Some(format!("DYNFLARE_{}={value}", key.name.to_uppercase()))
+    };
+    let variables = format!("{FAVONIA}; {}", KEYS.iter().filter_map(variable).join("; "));
+
+    let folder = Folder::new();
+    let before = in_container(&folder, "config", &variables).exits(0);
+    import(&folder, &variables);
+    let after = run(folder.path(), &["config", "--config", "dynflare.toml"]).exits(0);
+
+    let without_paths = |output| {
+        let mut rows = settings(output);
+        rows.retain(|row| !row.starts_with("state_dir") && !row.starts_with("providers."));
+        rows
+    };
+    assert_eq!(without_paths(&after), without_paths(&before));
+}
