@@ -27,7 +27,10 @@ const CLAIMS: &[(&str, &str)] = &[
     ("cannot set different addresses for different networks", "line view geo"),
     ("cannot set the TTL at {name}", ""),
     ("does not change this setting at the provider", "static"),
+    ("does not log the update checks that change nothing", ""),
     ("does not need it", ""),
+    ("does not read `config.json`", ""),
+    ("does not read this variable", ""),
     ("does not rely on {replaced}", ""),
     ("does not run this command", ""),
     ("does not search the output of a command", "skip"),
@@ -42,6 +45,7 @@ const CLAIMS: &[(&str, &str)] = &[
     ("only changes the listed hostnames", "purge prune"),
     ("only updates DNS records in EdgeOne zones", "acceleration"),
     ("only updates the address and does not change mail exchangers", "mx"),
+    ("only uses one address from this source", ""),
     ("PGP, which Dynflare does not support", "pgp"),
 ];
 

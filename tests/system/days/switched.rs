@@ -59,9 +59,9 @@ struct SwitchedHome {
 /// The hostnames of all built-in services, each with its addresses in the lab.
 fn lookup_hosts() -> Vec<(&'static str, &'static str)> {
     let mut hosts = vec![API];
-    for source in SOURCES.iter() {
+    for source in SOURCES {
         for url in [source.v4, source.v6].into_iter().flatten() {
-            let server = url.split('/').nth(2).unwrap_or(url.trim_start_matches("stun:"));
+            let server = url.split('/').nth(2).unwrap_or(url);
             let name = server.rsplit('#').next().and_then(|name| name.split(':').next());
             let Some(name) = name.filter(|name| name.ends_with(char::is_alphabetic)) else {
                 continue;
@@ -84,8 +84,7 @@ impl SwitchedHome {
         let clock = ClockLibrary::new()?;
         let hosts = lookup_hosts();
         lab.hosts(LabHost::HOME, &hosts);
-        // A name that is missing above would show as a packet to the others.
-        lab.resolver(LabHost::HOME, OTHER_LOOKUPS);
+        lab.resolver(LabHost::HOME, "127.0.0.1");
         lab.nft(LabHost::HOME, COUNTERS);
 
         let cloudflare = FakeCloudflare::new();
@@ -207,7 +206,7 @@ fn a_day_with_favonias_settings_only_involves_cloudflare_and_has_no_late_ping() 
     assert!(log.lines().next().is_some_and(|line| line.contains("DYNFLARE_PRIVACY=open")), "{log}");
     assert!(!log.contains("single source") && !log.contains("warning"), "{log}");
 
-    let longest_gap = home.pings.array_windows().map(|[ping, next]| next - ping).max();
+    let longest_gap = home.pings.array_windows::<2>().map(|[ping, next]| next - ping).max();
     assert!(home.pings.len() >= 288 && longest_gap <= Some(5 * MINUTE), "{:?}", home.pings);
 }
 

@@ -48,9 +48,9 @@ fn is_other_web_service(source: &AddressSource) -> bool {
 /// Which public IP lookup services the new configuration asks.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum PublicLookups {
-    /// All records have sources of their own.
+    /// The user has chosen them, or other sources for all records.
     #[default]
-    None,
+    Chosen,
     OnlyCloudflare,
     Vote,
 }
@@ -150,8 +150,9 @@ impl ImportDraft {
 
         // An unknown source may report a private address, too. A pool that the user has chosen must
         // still replace the common source.
+        let has_own_pool = self.vote_variables.contains("DYNFLARE_POOL");
         let must_be_named = |source: &AddressSource| {
-            is_unknown(source) || (self.named_sources.contains(source) && !self.has_own_pool)
+            is_unknown(source) || (self.named_sources.contains(source) && !has_own_pool)
         };
         match records.iter().map(|(_, sources)| sources).all_equal_value().ok().cloned() {
             Some(sources) if !sources.is_empty() && !sources.iter().any(must_be_named) => {
@@ -292,6 +293,12 @@ impl ImportDraft {
         let of_panel = records.iter().filter(|(_, sources)| sources.is_empty());
         let of_panel = of_panel.map(|(record, _)| record.clone()).collect_vec();
         let Some(first) = of_panel.first() else { return };
+        if ["DYNFLARE_POOL", "DYNFLARE_PRIVACY"]
+            .iter()
+            .any(|name| self.vote_variables.contains(name))
+        {
+            return;
+        }
 
         let is_private = |record: &&DraftRecord| {
             record.sections.iter().any(|section| self.private_sections.contains(section))
@@ -312,10 +319,6 @@ impl ImportDraft {
         }
 
         pool.lookups = PublicLookups::Vote;
-        // Own variables have replaced the services, and are imported as they are.
-        if self.has_own_pool {
-            return;
-        }
         self.report_panel(&of_panel);
         if let Some(record) = private.first() {
             let reason = "by default, the old client only asks Cloudflare for your IP address, but \

@@ -252,7 +252,7 @@ pub(crate) fn read_variables(
     };
 
     draft.report_network(network, start);
-    draft.has_own_pool |= variables.has("DYNFLARE_POOL");
+    draft.vote_variables.extend(own_variables::about_vote(variables));
 
     let remarks: &[KnownSettings] = if is_switch {
         &[switched::of_client(tool), switched::IMAGE, known]

@@ -33,9 +33,9 @@ const VOTE_VARIABLES: [&str; 5] =
 /// The settings whose variables contain a list.
 const LISTS: [&str; 6] = ["allow", "deny", "listen", "listen_names", "listen_proxies", "pool"];
 
-/// Whether the user has chosen who is asked for the address.
-pub(super) fn has_own_vote(variables: &SettingTable) -> bool {
-    VOTE_VARIABLES.iter().any(|name| variables.has(name))
+/// Those of [`VOTE_VARIABLES`] that are set.
+pub(super) fn about_vote(variables: &SettingTable) -> Vec<&'static str> {
+    VOTE_VARIABLES.into_iter().filter(|name| variables.has(name)).collect()
 }
 
 /// Converts the variables. They have priority over the client's, so they must be read first.

@@ -34,11 +34,8 @@ fn introduction(
         message.extend([", and ignoring the credentials in ", &unused.join(", ")]);
     }
 
-    let has_own_choice =
-        ["DYNFLARE_POOL", "DYNFLARE_PRIVACY"].iter().any(|name| environment.get(name).is_some());
-    let lookups = if has_own_choice { PublicLookups::None } else { imported.lookups };
-    message.push_str(match lookups {
-        PublicLookups::None => "",
+    message.push_str(match imported.lookups {
+        PublicLookups::Chosen => "",
         PublicLookups::OnlyCloudflare => {
             "; as before, only Cloudflare learns your IP address, unless you let several IP lookup \
              services vote with `DYNFLARE_PRIVACY=open`"
@@ -54,7 +51,7 @@ fn introduction(
         ReplacedClient::import_step()
     );
     let note = ConfigNotice::new_note(message, None).with_hint(hint);
-    if lookups == PublicLookups::Vote { note } else { note.into_reminder() }
+    if imported.lookups == PublicLookups::Vote { note } else { note.into_reminder() }
 }
 
 /// The notice for a finding. Unknown variables have none, because they belong to other programs.
