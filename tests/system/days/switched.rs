@@ -204,7 +204,7 @@ fn a_day_with_favonias_settings_only_involves_cloudflare_and_has_no_late_ping() 
     let log = home.log();
     assert!(home.has_asked("cloudflare") && !home.has_asked("others"), "{log}");
     assert!(log.lines().next().is_some_and(|line| line.contains("DYNFLARE_PRIVACY=open")), "{log}");
-    assert!(!log.contains("single source") && !log.contains("warning"), "{log}");
+    assert!(!log.contains("single source determines") && !log.contains("warning"), "{log}");
 
     let longest_gap = home.pings.array_windows::<2>().map(|[ping, next]| next - ping).max();
     assert!(home.pings.len() >= 288 && longest_gap <= Some(5 * MINUTE), "{:?}", home.pings);

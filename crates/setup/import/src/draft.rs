@@ -227,8 +227,8 @@ pub(crate) struct ImportDraft {
     pub(crate) tool: Tool,
     /// The sources on this machine from which the other program only accepts public addresses.
     pub(crate) public_only: BTreeSet<AddressSource>,
-    /// The sources on this machine that records name even if all have the same one, because the pool
-    /// would refuse a private address.
+    /// The sources on this machine that records name even if all have the same one, because the
+    /// pool would refuse a private address.
     pub(crate) named_sources: BTreeSet<AddressSource>,
     /// Those of Dynflare's own variables about the vote that the user has set.
     pub(crate) vote_variables: BTreeSet<&'static str>,
@@ -378,8 +378,8 @@ impl ImportDraft {
         self.report(ImportRemark::Changed, scalar, reason);
     }
 
-    /// Like [`Self::report_changed`], for a remark about the configuration file. A switched container
-    /// has none.
+    /// Like [`Self::report_changed`], for a remark about the configuration file. A switched
+    /// container has none.
     pub(crate) fn report_in_file(&mut self, scalar: &NamedScalar, reason: impl Into<String>) {
         if self.purpose != ImportPurpose::Switch {
             self.report_changed(scalar, reason);

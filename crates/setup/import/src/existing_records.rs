@@ -31,8 +31,10 @@ const ONLY_CREATED: &str = "only the records that Dynflare has created are delet
                             existing ones are kept. The other client deletes its records when you \
                             stop it, so restart Dynflare right after that";
 
-const DASHBOARD_DECIDES: &str = "it only applies to the records that Dynflare creates; to turn the \
-                                 proxy of an existing record on or off, use Cloudflare's dashboard";
+const PROXY_FOR_NEW: &str = "only the records that Dynflare creates get the proxy; to turn it on \
+                             for an existing record, use Cloudflare's dashboard";
+const PROXY_KEPT: &str = "an existing record that is proxied stays proxied; to turn the proxy off, \
+                          use Cloudflare's dashboard";
 const EXISTING_KEPT: &str =
     "only the records that Dynflare has created are deleted when it stops; existing ones are kept";
 
@@ -47,12 +49,13 @@ impl ImportDraft {
     ) {
         // After a switch, the options leave existing records alone.
         if self.purpose == ImportPurpose::Switch {
-            match key {
+            match (self.tool, key, value) {
+                (_, "proxied", "new") => self.report_changed(scalar, PROXY_FOR_NEW),
                 // `DELETE_ON_STOP` can imply this option.
-                "proxied" if scalar.key == "PROXIED" => {
-                    self.report_changed(scalar, DASHBOARD_DECIDES)
+                (Tool::Oznu, "proxied", _) if scalar.key == "PROXIED" => {
+                    self.report_changed(scalar, PROXY_KEPT)
                 }
-                "on_stop" => self.report_changed(scalar, EXISTING_KEPT),
+                (_, "on_stop", _) => self.report_changed(scalar, EXISTING_KEPT),
                 _ => {}
             }
             return;

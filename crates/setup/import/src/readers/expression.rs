@@ -43,8 +43,8 @@ impl Reader<'_> {
         true
     }
 
-    /// Whether the function `is` or `sub` is true for the name with this argument. `None` if that is
-    /// invalid: counting it as false would create a record without the proxy.
+    /// Whether the function `is` or `sub` is true for the name with this argument. `None` if that
+    /// is invalid: counting it as false would create a record without the proxy.
     fn is_match(&self, function: &str, argument: &str) -> Option<bool> {
         let is_root = with_plain_dots(argument).is_empty();
         if is_root {

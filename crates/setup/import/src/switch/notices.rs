@@ -1,5 +1,5 @@
-//! What the log of a switched container says at its start: whose variables it uses, who is asked for
-//! the address, and each variable that has another effect than with the old client.
+//! What the log of a switched container says at its start: whose variables it uses, who is asked
+//! for the address, and each variable that has another effect than with the old client.
 
 use crate::pool::PublicLookups;
 use crate::selection::{ClientSelection, without_file};
