@@ -110,12 +110,17 @@ fn the_first_line_says_who_learns_the_address() {
 }
 
 #[test]
-fn an_own_pool_still_replaces_the_interface() {
-    let variables = "API_KEY=token; ZONE=example.org; INTERFACE=eth0; DYNFLARE_POOL=interface:eth1";
-    let settings = settings(&in_container(&Folder::new(), "config", variables).exits(0));
+fn the_variables_about_the_pool_still_apply_with_an_interface() {
+    for (variable, pool) in [
+        ("DYNFLARE_POOL=interface:eth1", "pool interface:eth1"),
+        ("DYNFLARE_UPDATE_UNLISTED=true", "pool interface:eth0"),
+    ] {
+        let variables = format!("API_KEY=token; ZONE=example.org; INTERFACE=eth0; {variable}");
+        let settings = settings(&in_container(&Folder::new(), "config", &variables).exits(0));
 
-    for row in ["pool interface:eth1", "records[0] cloudflare:example.org:A:@"] {
-        assert!(settings.contains(&row.to_owned()), "{settings:?}");
+        for row in [pool, "records[0] cloudflare:example.org:A:@"] {
+            assert!(settings.contains(&row.to_owned()), "{settings:?}");
+        }
     }
 }
 

@@ -230,8 +230,8 @@ pub(crate) struct ImportDraft {
     /// The sources on this machine that records name even if all have the same one, because the
     /// pool would refuse a private address.
     pub(crate) named_sources: BTreeSet<AddressSource>,
-    /// Those of Dynflare's own variables about the vote that the user has set.
-    pub(crate) vote_variables: BTreeSet<&'static str>,
+    /// The names of Dynflare's own variables that are set next to those of the clients.
+    pub(crate) own_variables: BTreeSet<String>,
     /// The sections of a client that promises to ask no other IP lookup service than Cloudflare's,
     /// unless its settings name one.
     pub(crate) private_sections: BTreeSet<usize>,

@@ -148,11 +148,11 @@ impl ImportDraft {
         let records = self.take_sourced_records();
         let mut pool = ImportedPool::default();
 
-        // An unknown source may report a private address, too. A pool that the user has chosen must
-        // still replace the common source.
-        let has_own_pool = self.vote_variables.contains("DYNFLARE_POOL");
+        // These variables of the user only affect the records that use the pool.
+        let needs_pool = self.has_own_variable(&["DYNFLARE_POOL", "DYNFLARE_UPDATE_UNLISTED"]);
+        // An unknown source may report a private address, too.
         let must_be_named = |source: &AddressSource| {
-            is_unknown(source) || (self.named_sources.contains(source) && !has_own_pool)
+            is_unknown(source) || (self.named_sources.contains(source) && !needs_pool)
         };
         match records.iter().map(|(_, sources)| sources).all_equal_value().ok().cloned() {
             Some(sources) if !sources.is_empty() && !sources.iter().any(must_be_named) => {
@@ -293,10 +293,7 @@ impl ImportDraft {
         let of_panel = records.iter().filter(|(_, sources)| sources.is_empty());
         let of_panel = of_panel.map(|(record, _)| record.clone()).collect_vec();
         let Some(first) = of_panel.first() else { return };
-        if ["DYNFLARE_POOL", "DYNFLARE_PRIVACY"]
-            .iter()
-            .any(|name| self.vote_variables.contains(name))
-        {
+        if self.has_own_variable(&["DYNFLARE_POOL", "DYNFLARE_PRIVACY"]) {
             return;
         }
 
@@ -325,6 +322,10 @@ impl ImportDraft {
                           with these settings, Dynflare asks several IP lookup services";
             self.report_in_file(&record.label, reason);
         }
+    }
+
+    fn has_own_variable(&self, names: &[&str]) -> bool {
+        names.iter().any(|name| self.own_variables.contains(*name))
     }
 
     /// An uplink is named after its interface, which requests to providers use as well.

@@ -252,7 +252,7 @@ pub(crate) fn read_variables(
     };
 
     draft.report_network(network, start);
-    draft.vote_variables.extend(own_variables::about_vote(variables));
+    draft.own_variables.extend(own_variables::names(variables));
 
     let remarks: &[KnownSettings] = if is_switch {
         &[switched::of_client(tool), switched::IMAGE, known]

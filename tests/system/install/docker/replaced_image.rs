@@ -291,7 +291,9 @@ impl SwitchedHost {
         }
         let fourth = || self.duckdns.lock().expect("no panic").get("fourth").cloned();
         wait_for_blocking(fourth, |address| address.as_ref() == Some(&ipv4));
-        self.wait_until_healthy();
+
+        let status = "docker exec work-oznu-template-1 dynflare status";
+        self.host.docker.wait_for(status, "cloud.example.org A is no longer updated");
     }
 
     fn wait_until_healthy(&self) {

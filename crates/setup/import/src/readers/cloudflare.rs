@@ -102,7 +102,7 @@ pub(crate) fn is_single_run(schedule: &str) -> bool {
 
 /// Reads the variables of one container.
 pub(super) fn read_variables(draft: &mut ImportDraft, variables: &SettingTable) -> KnownSettings {
-    if draft.tool == Tool::Favonia && own_variables::about_vote(variables).is_empty() {
+    if draft.tool == Tool::Favonia && !own_variables::has_own_vote(variables) {
         draft.private_sections.insert(draft.section);
     }
     read_times(draft, variables);

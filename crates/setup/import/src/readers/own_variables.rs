@@ -33,9 +33,15 @@ const VOTE_VARIABLES: [&str; 5] =
 /// The settings whose variables contain a list.
 const LISTS: [&str; 6] = ["allow", "deny", "listen", "listen_names", "listen_proxies", "pool"];
 
-/// Those of [`VOTE_VARIABLES`] that are set.
-pub(super) fn about_vote(variables: &SettingTable) -> Vec<&'static str> {
-    VOTE_VARIABLES.into_iter().filter(|name| variables.has(name)).collect()
+/// Whether the user has chosen who is asked for the address.
+pub(super) fn has_own_vote(variables: &SettingTable) -> bool {
+    VOTE_VARIABLES.iter().any(|name| variables.has(name))
+}
+
+/// The names of those that are set.
+pub(super) fn names(variables: &SettingTable) -> impl Iterator<Item = String> {
+    let is_set = move |name: &&str| name.starts_with("DYNFLARE_") && variables.has(name);
+    variables.keys().into_iter().filter(is_set).map(str::to_owned)
 }
 
 /// Converts the variables. They have priority over the client's, so they must be read first.
