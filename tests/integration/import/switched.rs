@@ -90,6 +90,7 @@ fn the_first_line_says_who_learns_the_address() {
         ("API_KEY=token; ZONE=example.org".to_owned(), Some(vote), "open"),
         ("TOKEN=token; SUBDOMAINS=first".to_owned(), Some(vote), "open"),
         ("API_KEY=token; ZONE=example.org; INTERFACE=eth0".to_owned(), None, "open"),
+        (format!("{FAVONIA}; IP4_PROVIDER=local; IP6_PROVIDER=none"), None, "provider-only"),
         // These users have chosen for themselves, and their containers must still work.
         (format!("{FAVONIA}; DYNFLARE_PRIVACY=open"), None, "open"),
         (format!("{FAVONIA}; DYNFLARE_POOL=ipify,akamai,desec"), None, "open"),
@@ -101,7 +102,8 @@ fn the_first_line_says_who_learns_the_address() {
         assert!(line.starts_with("note: using the environment variables of "), "{line}");
         let found = [only_cloudflare, vote].into_iter().find(|text| line.contains(text));
         assert_eq!(found, expected, "{variables}");
-        assert_eq!(line.contains("`DYNFLARE_PRIVACY=open`"), privacy != "open", "{line}");
+        let has_choice = line.contains("`DYNFLARE_PRIVACY=open`");
+        assert_eq!(has_choice, expected == Some(only_cloudflare), "{line}");
 
         let settings = settings(&output);
         assert!(settings.contains(&format!("privacy {privacy}")), "{variables}: {settings:?}");

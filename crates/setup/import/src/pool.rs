@@ -288,39 +288,45 @@ impl ImportDraft {
         self.report_private_addresses(&refusing);
     }
 
-    /// Chooses the public services for the records without a source of their own.
+    /// Chooses the public services for the records without a source of their own. Commands such as
+    /// `doctor` ask them even if no record does.
     fn choose_lookups(&mut self, records: &[SourcedRecord], pool: &mut ImportedPool) {
-        let of_panel = records.iter().filter(|(_, sources)| sources.is_empty());
-        let of_panel = of_panel.map(|(record, _)| record.clone()).collect_vec();
-        let Some(first) = of_panel.first() else { return };
         if self.has_own_variable(&["DYNFLARE_POOL", "DYNFLARE_PRIVACY"]) {
             return;
         }
 
-        let is_private = |record: &&DraftRecord| {
+        let all = records.iter().map(|(record, _)| record.clone()).collect_vec();
+        let of_panel = records.iter().filter(|(_, sources)| sources.is_empty());
+        let of_panel = of_panel.map(|(record, _)| record.clone()).collect_vec();
+
+        let is_private = |record: &DraftRecord| {
             record.sections.iter().any(|section| self.private_sections.contains(section))
         };
-        let (private, others): (Vec<_>, Vec<_>) = of_panel.iter().partition(is_private);
-        let all = records.iter().map(|(record, _)| record.clone()).collect_vec();
-        let sources = self.sources_of(&all);
+        let first_private = all.iter().find(|record| is_private(record));
+        let needs_others = !of_panel.iter().all(is_private)
+            || self.sources_of(&all).iter().any(|one| is_other_web_service(&one.source));
 
-        if others.is_empty() && !sources.iter().any(|one| is_other_web_service(&one.source)) {
-            pool.lookups = PublicLookups::OnlyCloudflare;
+        if let Some(record) = first_private
+            && !needs_others
+        {
             // With `privacy`, the router is a source, so the default would subscribe to its events.
             pool.settings =
                 vec![("privacy", "provider-only".into()), ("router_events", "listen".into())];
 
-            let reason = "as before, only Cloudflare learns your IP address; to let several \
-                          independent IP lookup services vote instead, remove `privacy`";
-            return self.report_in_file(&first.label, reason);
-        }
-
-        pool.lookups = PublicLookups::Vote;
-        self.report_panel(&of_panel);
-        if let Some(record) = private.first() {
-            let reason = "by default, the old client only asks Cloudflare for your IP address, but \
-                          with these settings, Dynflare asks several IP lookup services";
-            self.report_in_file(&record.label, reason);
+            if !of_panel.is_empty() {
+                pool.lookups = PublicLookups::OnlyCloudflare;
+                let reason = "as before, only Cloudflare learns your IP address; to let several \
+                              independent IP lookup services vote instead, remove `privacy`";
+                self.report_in_file(&record.label, reason);
+            }
+        } else if !of_panel.is_empty() {
+            pool.lookups = PublicLookups::Vote;
+            if let Some(record) = of_panel.iter().find(|record| is_private(record)) {
+                let reason = "by default, the old client only asks Cloudflare for your IP address, \
+                              but with these settings, Dynflare asks several IP lookup services";
+                self.report_in_file(&record.label, reason);
+            }
+            self.report_panel(&of_panel);
         }
     }
 
