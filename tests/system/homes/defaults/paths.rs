@@ -233,6 +233,8 @@ impl Installation<'_> {
 
     async fn import(&mut self, wishes: &[Wish], base_url: &str) {
         let mut lines = vec![format!("CLOUDFLARE_API_TOKEN={TOKEN}"), "PROXIED=true".to_owned()];
+        // The home's IP lookup service is not Cloudflare's.
+        lines.push("DYNFLARE_PRIVACY=open".to_owned());
         let lists = wishes.iter().into_group_map_by(|wish| match wish.types {
             Some(["A"]) => "IP4_DOMAINS",
             Some(_) => "IP6_DOMAINS",
