@@ -64,7 +64,7 @@ async fn ipv6_can_be_given_up_for_one_hostname_or_for_all() {
 
 #[dynflare_testkit::test(multi_thread)]
 async fn a_hostname_that_was_made_with_ipv4_can_get_ipv6() {
-    for mut home in homes([Terminal, Records]) {
+    for mut home in homes([Terminal, Records, Favonia]) {
         home.create(FakeRecord::new("A", HOME, IPV4));
         home.set_addresses(&[IPV4, IPV6]);
 
