@@ -29,6 +29,8 @@ static SECRET: LazyLock<Regex> = LazyLock::new(|| {
 /// The lines and code spans of a text in which a secret follows the start of a logged command.
 fn logged_secrets(text: &str) -> Vec<String> {
     let text = text.replace("\\\n", " ").replace("\\n", "\n");
+    // These options take an algorithm and a path.
+    let text = text.replace("--new-key", "").replace("--key file:", "");
     let commands = text.split(['`', '\n']).map(|part| part.split_whitespace().collect::<Vec<_>>());
 
     let has_secret = |command: &String| {

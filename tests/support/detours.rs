@@ -131,7 +131,7 @@ async fn walk(
             }
             Some(Detour::EndedLogin) => tab.end_login(),
             Some(Detour::ReadOnlyToken) if task.allows_read_only_token() => {
-                home.revoke_write_access()
+                home.revoke_write_access();
             }
             Some(Detour::FailedRequest) => {
                 home.set_outage(Outage::OneRequest(random.below(LAST_FAILING_REQUEST)));

@@ -169,8 +169,11 @@ fn the_import_keeps_the_value_of_each_own_setting() {
     let example = |key: &str, default: &str| {
         Some(match (key, default) {
             // These have tests of their own, or exclude `interval`.
-            ("ca_file" | "page_password" | "records" | "state_dir", _) => return None,
-            ("lease" | "schedule" | "schedule_timezone", _) => return None,
+            (
+                "ca_file" | "page_password" | "records" | "state_dir" | "lease" | "schedule"
+                | "schedule_timezone",
+                _,
+            ) => return None,
             ("allow" | "deny" | "listen_proxies", _) => "10.0.0.0/8,192.168.0.0/16",
             ("listen", _) => "127.0.0.1:8001,127.0.0.1:8002",
             ("listen_names", _) => "a.example.net,b.example.net",

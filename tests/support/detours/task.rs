@@ -72,7 +72,7 @@ impl Task {
             _ => {
                 let (zones, label) = pick(random, &ADDITIONS);
                 let goal = Goal::Add(full_name(label));
-                let lacking = if label.ends_with(".net") {
+                let lacking = if label.ends_with("net") {
                     SavedToken::FirstZone
                 } else {
                     SavedToken::BothZones

@@ -2,10 +2,16 @@
 //! would cut off everything but websites, so each hint names both choices.
 
 pub use crate::option_place::OptionPlace;
-use crate::words::TUNNEL_NEEDS_NO_ADDRESS;
+use dynflare_core::name::DomainName;
 use dynflare_core::record::zone::{ProxyProtection, RevealedAddress};
+use dynflare_core::saved_state::RecordListKind;
 use dynflare_engine::event::{AppFinding, RecordEvent};
 use dynflare_messages::explanation::Explanation;
+use dynflare_messages::step::HintStep;
+
+/// Why a hostname that has moved to Cloudflare Tunnel needs no update.
+const TUNNEL_NEEDS_NO_ADDRESS: &str =
+    "the hostname uses Cloudflare Tunnel, which needs no IP address";
 
 /// The error about a record that is not created, because it would reveal a hidden address or leave
 /// a proxied wildcard.
@@ -46,7 +52,22 @@ pub(crate) fn refusal_cause(revealed: &RevealedAddress) -> String {
     }
 }
 
-pub(crate) fn choices(revealed: &RevealedAddress, place: OptionPlace) -> String {
+/// The hint for a configured record, which can also be removed.
+pub(crate) fn refusal_hint(revealed: &RevealedAddress, event: &RecordEvent) -> String {
+    let place = OptionPlace::of(event);
+    if let (ProxyProtection::Tunnel, OptionPlace::Entry) = (revealed.protection, place) {
+        let removal = stop_updating_tunnel(&event.key.name, &event.list());
+        return format!("{removal}; {}", direct_on_purpose(place));
+    }
+    choices(revealed, place)
+}
+
+pub(crate) fn stop_updating_tunnel(name: &DomainName, list: &RecordListKind) -> String {
+    let step = HintStep::Remove(name.to_string()).words(list);
+    format!("{TUNNEL_NEEDS_NO_ADDRESS}; to stop updating it, {step}")
+}
+
+fn choices(revealed: &RevealedAddress, place: OptionPlace) -> String {
     if revealed.has_local_address {
         return format!(
             "the proxy does not work with this hostname's LAN address; to keep the public address \
@@ -77,7 +98,7 @@ fn proxy_or_direct(place: OptionPlace) -> String {
 }
 
 /// The way out for a hostname that is no website.
-pub(crate) fn direct_on_purpose(place: OptionPlace) -> String {
+fn direct_on_purpose(place: OptionPlace) -> String {
     let step = place.proxy_step(false);
     format!("if it is direct on purpose, such as for a VPN, SSH or games, {step}")
 }

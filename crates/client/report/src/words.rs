@@ -1,17 +1,16 @@
 //! Formats lists, counts and durations, and the values from `dynflare_core` as sentences.
 
-use crate::revealed_address::{self, OptionPlace};
+use crate::revealed_address::{self, stop_updating_tunnel};
 use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::{ObservedValue, PlanNote, PlanRefusal, RecordChange, UnmanagedReason};
 use dynflare_core::record::RecordAttributes;
-use dynflare_core::record::zone::{ProxyProtection, is_tunnel};
+use dynflare_core::record::zone::is_tunnel;
 use dynflare_core::saved_state::RecordListKind;
 use dynflare_engine::event::RecordEvent;
 use dynflare_messages::clean::Cleaner;
 pub use dynflare_messages::duration::{format_rounded_duration, format_wait};
 use dynflare_messages::shell::without_commands;
-use dynflare_messages::step::HintStep;
 pub use dynflare_net::text::quantity::pluralize;
 use dynflare_net::text::suggest;
 use dynflare_provider::alias_hint;
@@ -272,18 +271,9 @@ pub fn refusal_cause(refusal: &PlanRefusal, cleaner: &Cleaner) -> String {
     }
 }
 
-/// Why a hostname that has moved to Cloudflare Tunnel needs no update.
-pub(crate) const TUNNEL_NEEDS_NO_ADDRESS: &str =
-    "the hostname uses Cloudflare Tunnel, which needs no IP address";
-
 /// The hint for a listed hostname with this alias, if it has moved to Cloudflare Tunnel.
 pub fn tunnel_hint(name: &DomainName, alias_target: &str, list: &RecordListKind) -> Option<String> {
     is_tunnel(alias_target).then(|| stop_updating_tunnel(name, list))
-}
-
-fn stop_updating_tunnel(name: &DomainName, list: &RecordListKind) -> String {
-    let step = HintStep::Remove(name.to_string()).words(list);
-    format!("{TUNNEL_NEEDS_NO_ADDRESS}; to stop updating it, {step}")
 }
 
 /// A suggestion for solving this.
@@ -317,16 +307,7 @@ pub fn refusal_hint(refusal: &PlanRefusal, event: &RecordEvent) -> String {
              the mark from the record's comment"
                 .to_owned()
         }
-        PlanRefusal::RevealsAddress(revealed)
-            if revealed.protection == ProxyProtection::Tunnel
-                && matches!(OptionPlace::of(event), OptionPlace::Entry) =>
-        {
-            let removal = stop_updating_tunnel(&event.key.name, &event.list());
-            format!("{removal}; {}", revealed_address::direct_on_purpose(OptionPlace::Entry))
-        }
-        PlanRefusal::RevealsAddress(revealed) => {
-            revealed_address::choices(revealed, OptionPlace::of(event))
-        }
+        PlanRefusal::RevealsAddress(revealed) => revealed_address::refusal_hint(revealed, event),
         PlanRefusal::Cname(alias) => {
             let is_address = desired.is_none_or(|desired| desired.key.rtype.is_address());
             alias_hint::for_target(&alias.content).filter(|_| is_address).unwrap_or_else(|| {

@@ -53,7 +53,7 @@ impl ImportDraft {
                 (_, "proxied", "new") => self.report_changed(scalar, PROXY_FOR_NEW),
                 // `DELETE_ON_STOP` can imply this option.
                 (Tool::Oznu, "proxied", _) if scalar.key == "PROXIED" => {
-                    self.report_changed(scalar, PROXY_KEPT)
+                    self.report_changed(scalar, PROXY_KEPT);
                 }
                 (_, "on_stop", _) => self.report_changed(scalar, EXISTING_KEPT),
                 _ => {}

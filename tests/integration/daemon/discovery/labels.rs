@@ -25,7 +25,7 @@ async fn cron_only_repeats_a_note_about_a_label_with_a_change() {
 #[dynflare_testkit::test]
 async fn the_hint_about_the_proxy_names_both_labels() {
     let (lab, docker) = (lab().await, FakeDocker::start().await);
-    docker.run("all", &[("dynflare.name", "*.example.org"), ("dynflare.proxied", "true")]);
+    docker.run("www", &[("dynflare.name", "www.example.org"), ("dynflare.proxied", "true")]);
     single_run(&lab, "home", &docker.setting(), &["update"]).await.exits(0);
     docker.run("web", &[("dynflare.name", "web.example.org")]);
 

@@ -573,7 +573,7 @@ async fn played(scenario: &Scenario, seed: u64, name: &str) -> Arc<DaemonStatus>
     WALL.set(WALL.get() - first);
     let ending = scripted.clone();
     let daemon = async move {
-        daemon.await;
+        Box::pin(daemon).await;
         ending.ends();
         ending.note("end");
         std::future::pending::<()>().await;

@@ -388,14 +388,13 @@ fn read_times(draft: &mut ImportDraft, variables: &SettingTable) {
         draft.set("schedule_timezone", &zone.text, &zone);
     }
     if let Some(scalar) = variables.harmless_scalar("DETECTION_TIMEOUT") {
-        match crate::time::parse_seconds(&scalar.text).filter(|seconds| (1..=300).contains(seconds))
-        {
-            Some(seconds) => draft.set("deadline", crate::time::format_duration(seconds), &scalar),
-            None => {
-                let reason =
-                    "the time limit must be between 1 second and 5 minutes, so the default applies";
-                draft.report_ignored(&scalar, reason);
-            }
+        let seconds = crate::time::parse_seconds(&scalar.text);
+        if let Some(seconds) = seconds.filter(|seconds| (1..=300).contains(seconds)) {
+            draft.set("deadline", crate::time::format_duration(seconds), &scalar);
+        } else {
+            let reason =
+                "the time limit must be between 1 second and 5 minutes, so the default applies";
+            draft.report_ignored(&scalar, reason);
         }
     }
 }
