@@ -1,7 +1,7 @@
 //! The program under test, its files, and how it starts with the stepped clock.
 
 use super::clock::{ClockLibrary, SteppedProcess, Time, format_time};
-use super::variable;
+use super::{transcript, variable};
 use crate::support::program::BINARY;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::TestCommand;
@@ -33,6 +33,8 @@ pub(super) struct Installation {
     is_state_read_only: Cell<bool>,
     /// The time and the arguments of each process. Its position is the name of its files.
     processes: RefCell<Vec<String>>,
+    /// For a transcript, the stored files at the start of each process.
+    stored_files: RefCell<Vec<String>>,
 }
 
 impl Installation {
@@ -42,6 +44,7 @@ impl Installation {
             state,
             is_state_read_only: Cell::new(false),
             processes: RefCell::default(),
+            stored_files: RefCell::default(),
         };
         installation.write_config(config);
         installation
@@ -113,20 +116,30 @@ impl Installation {
     /// The output of all processes and the stored files, without the names of temporary folders.
     /// Logs are sorted, because accounts work at the same time.
     pub(super) fn transcript(&self) -> String {
+        let (processes, stored_files) = (self.processes.borrow(), self.stored_files.borrow());
+
         let mut parts = Vec::new();
-        for (number, process) in (1..).zip(self.processes.borrow().iter()) {
+        let mut previous = "";
+        for ((number, process), files) in (1..).zip(processes.iter()).zip(stored_files.iter()) {
+            if std::mem::replace(&mut previous, files) != files {
+                parts.push(files.clone());
+            }
+
             let output = self.read(&format!("{number}.output"));
             let errors = sort_lines(&self.read(&format!("{number}.errors")));
             parts.push(format!("# {process}\n{output}{errors}"));
         }
         parts.push(format!("# dynflare.toml\n{}", self.read("dynflare.toml")));
-        let state = remove_fingerprints(&self.read_state("memory.json"));
-        parts.push(format!("# memory.json\n{state}"));
-        parts.push(format!("# history.jsonl\n{}", sort_lines(&self.history())));
+        parts.push(self.describe_stored_files());
 
         let text = parts.join("\n");
         let text = text.replace(&*self.folder.path().to_string_lossy(), "CONFIG");
         text.replace(&*self.state.path().to_string_lossy(), "STATE")
+    }
+
+    fn describe_stored_files(&self) -> String {
+        let state = remove_fingerprints(&self.saved_state());
+        format!("# memory.json\n{state}\n# history.jsonl\n{}", sort_lines(&self.history()))
     }
 
     fn read(&self, file: &str) -> String {
@@ -139,6 +152,10 @@ impl Installation {
 
     /// Returns the files for the output and the errors of a new process.
     fn note_process(&self, arguments: &[&str], now: Time) -> [File; 2] {
+        if transcript::is_wanted() {
+            self.stored_files.borrow_mut().push(self.describe_stored_files());
+        }
+
         let mut processes = self.processes.borrow_mut();
         processes.push(format!("{} dynflare {}", format_time(now), arguments.join(" ")));
 

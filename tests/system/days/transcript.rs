@@ -11,13 +11,19 @@ use super::variable;
 use std::fs;
 use std::path::Path;
 
+const VARIABLE: &str = "DYNFLARE_TEST_TRANSCRIPTS";
+
+pub(super) fn is_wanted() -> bool {
+    variable(VARIABLE).is_some()
+}
+
 /// Writes the requests to the providers, the program's output, and its stored files.
 pub(super) fn write_transcript<'a>(
     name: &str,
     servers: &Servers,
     installations: impl IntoIterator<Item = &'a Installation>,
 ) {
-    let Some(folder) = variable("DYNFLARE_TEST_TRANSCRIPTS") else { return };
+    let Some(folder) = variable(VARIABLE) else { return };
 
     // Accounts work at the same time, so only the order within each of them is certain.
     let mut lines = Vec::new();

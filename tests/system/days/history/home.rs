@@ -11,7 +11,7 @@ use crate::days::providers::{AddressRecord, Providers};
 use crate::days::script::{FaultKind, ProviderFault};
 use crate::days::servers::{DnsBehavior, PARKING_ADDRESS, Servers, WebService};
 use crate::days::timeline::DayOutcome;
-use crate::days::transcript::write_transcript;
+use crate::days::transcript::{self, write_transcript};
 use dynflare_core::address::Family;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
 use dynflare_testkit::folder::Folder;
@@ -356,6 +356,9 @@ impl<'a> HistoryHome<'a> {
     }
 
     fn read_status(&mut self) {
+        if transcript::is_wanted() {
+            self.command(&["status", "--json"]);
+        }
         if self.is_watched {
             let status = self.command(&["status"]);
             self.processes.observer.note_status(self.processes.now, &status);
