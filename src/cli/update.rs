@@ -194,15 +194,14 @@ async fn save_and_notify(
     outcome: &mut CommandOutcome,
     notifications: &mut Notifications,
 ) {
-    let SingleRun { settings, setup, state, output, .. } = run;
+    let SingleRun { settings, state, .. } = run;
 
     // This compares the outcome with the previous state, so it must precede the saving.
     let has_news = saving::has_news_for_daemon(run, &outcome.round.records);
     outcome.notes.extend(replicas::note_about_change(settings, &outcome.round.records));
 
     let warnings = handle_unlisted(run, outcome).await;
-    run.app_problems.save(settings, &mut state.lock(), dynflare_engine::now());
-    let mut evaluation = saving::save(outcome, warnings, settings, setup, state, output);
+    let mut evaluation = saving::save(run, outcome, warnings);
     let events = evaluation.events.iter().chain(&evaluation.remembered_events);
     outcome.recovered = events.filter(|event| event.details.is_recovered()).cloned().collect();
     evaluation.events.extend_from_slice(&outcome.followed);

@@ -6,7 +6,9 @@
 //!   [scheduler](crate::scheduler) **starts and ends each incident,** and [`incident::impact`]
 //!   decides whether the record is outdated meanwhile.
 //! * [`problem`]: the failures with the same cause, which the status and the history both show.
+//! * [`health`]: the incidents and problems in the saved state.
 
+pub mod health;
 pub mod incident;
 pub mod problem;
 pub mod suspension;

@@ -9,8 +9,7 @@
 use crate::Timestamp;
 use crate::desired::apps::{AppNames, AppNeed};
 use crate::desired::record_policy::{Absence, GraceState};
-use crate::failure::incident::Incidents;
-use crate::failure::problem::OpenProblems;
+use crate::failure::health::Health;
 use crate::failure::suspension::Suspensions;
 use crate::plan::{KnownValues, ObservedRecords, PlanEffect, PlannedChange, Steps};
 use crate::quorum::breaker::SourceBreakers;
@@ -34,6 +33,7 @@ mod dns;
 pub mod dns_finding;
 pub mod dns_state;
 mod exposure;
+mod failures;
 mod following;
 mod groups;
 mod hidden_addresses;
@@ -42,9 +42,7 @@ mod large_zones;
 pub mod left_name;
 mod listed_addresses;
 pub mod notice;
-mod open_reports;
 mod other_addresses;
-mod outdated;
 mod public_addresses;
 mod push;
 mod refusals;
@@ -60,12 +58,12 @@ mod wide_votes;
 
 pub use details::{DnsLook, RecordDetails, RecordWarning};
 pub use exposure::SavedProxy;
+pub use failures::OpenReport;
 pub use following::{AddressStay, FollowState, FoundZones, WaitingHostnames, ZoneProgress};
 use groups::{LocalDetails, PastOutcomes, RecordMap, SharedDetails};
 pub use hidden_addresses::HiddenAddressKey;
 use large_zones::LargeZone;
 pub use listed_addresses::NAME_SERVER_LAG;
-pub use open_reports::OpenReport;
 pub use other_addresses::{KeptRecord, RecordJob, SeenAddresses};
 pub use public_addresses::PublicAddress;
 pub use push::{LastPush, MIN_REPEAT_INTERVAL, PushCertainty, PushRepeats};
@@ -167,10 +165,7 @@ pub struct SavedState {
     left_alone: RecordMap<LeftName>,
     /// Requests that are suspended.
     pub suspensions: Suspensions,
-    /// Records that fail.
-    pub incidents: Incidents,
-    /// Why they fail, and what else does not work.
-    pub problems: OpenProblems,
+    health: Health,
     /// The names that apps request.
     pub apps: AppNames,
     unlisted: UnlistedState,
@@ -365,12 +360,19 @@ impl SavedState {
         }
     }
 
-    /// Returns the changes that are not in the history yet, oldest first. From now on, they count
-    /// as reported.
+    /// The changes that are not in the history yet, oldest first.
+    pub fn unreported_changes(&self, key: &AccountRrSetKey) -> Vec<PastChange> {
+        let Some(entry) = self.rrsets.get(key) else { return Vec::new() };
+        entry.changes[entry.changes.len().saturating_sub(entry.unreported)..].to_vec()
+    }
+
+    /// Returns the same. From now on, these changes count as reported.
     pub fn take_unreported_changes(&mut self, key: &AccountRrSetKey) -> Vec<PastChange> {
-        let Some(entry) = self.rrsets.get_mut(key) else { return Vec::new() };
-        let count = core::mem::take(&mut entry.unreported).min(entry.changes.len());
-        entry.changes[entry.changes.len() - count..].to_vec()
+        let changes = self.unreported_changes(key);
+        if let Some(entry) = self.rrsets.get_mut(key) {
+            entry.unreported = 0;
+        }
+        changes
     }
 
     /// Notes that there is certainly no address now. Returns how many seconds are missing until

@@ -2,18 +2,17 @@
 
 use crate::cli::notifications::Notifications;
 use crate::cli::update::{RoundCommand, SingleRun, note};
+use dynflare_check::SingleRunOutcome;
 use dynflare_cli_common::output::Output;
 use dynflare_cli_common::state_dirs::StateDirs;
 use dynflare_cli_common::{progress, status};
 use dynflare_config::{RecordSettings, Settings};
-use dynflare_daemon::SingleRunOutcome;
 use dynflare_engine::state::StateHandle;
 use dynflare_net::Network;
 use dynflare_report::status::{DaemonProblem, DaemonStatus, FailureImpact};
 use dynflare_report::words::join_some;
 use std::collections::BTreeSet;
 use std::io::{self, IsTerminal};
-use std::sync::Arc;
 
 /// Starts the notifier and reports the start of the round. `None` if the command only shows the
 /// changes.
@@ -75,7 +74,7 @@ pub(super) fn notify(
     notifications.notify(&events);
 
     let can_wait = state.is_usable() && !has_urgent_failure && platform_failures.is_empty();
-    let status = DaemonStatus { problems: platform_failures, ..Arc::unwrap_or_clone(status) };
+    let status = DaemonStatus { problems: platform_failures, ..status };
     notifications.run_ended(&status, can_wait);
 }
 

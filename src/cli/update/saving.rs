@@ -1,65 +1,34 @@
 //! Saves the outcome of an update, and finds out whether a running daemon must learn of it.
 
 use crate::cli::update::{CommandOutcome, SingleRun, app_notes, note, replicas};
-use dynflare_cli_common::output::Output;
-use dynflare_config::Settings;
+use dynflare_check::{CheckFacts, SingleRunOutcome, close_single_run};
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::saved_state::dns_finding::DnsFinding;
-use dynflare_daemon::discovery;
-use dynflare_daemon::{self as daemon, SingleRunOutcome};
-use dynflare_engine::state::StateHandle;
-use dynflare_report::address_notes;
 use dynflare_report::event::{OutcomeSeverity, RecordEvent};
-use dynflare_report::history::{CheckResults, History, note_public_addresses};
+use dynflare_report::history::History;
 use dynflare_report::history_event::HistoryEvent;
-use dynflare_report::{left_behind, problem_ends};
-use dynflare_round_setup::RoundSetup;
-use std::sync::Arc;
 
-/// Evaluates an update, and writes the history and the state. Adds a note for each file that cannot
-/// be written. `unlisted` are the warnings about hostnames that the run does not update.
+/// Closes the check, and writes the history and the state. Adds a note for each file that cannot be
+/// written. `unlisted` are the warnings about hostnames that the run does not update.
 pub(super) fn save(
+    run: &SingleRun,
     outcome: &mut CommandOutcome,
     unlisted: Vec<HistoryEvent>,
-    settings: &Settings,
-    setup: &RoundSetup,
-    state: &StateHandle,
-    output: &Output,
 ) -> SingleRunOutcome {
-    let records = &outcome.round.records;
+    let SingleRun { settings, setup, state, output, app_problems, .. } = run;
     let now = dynflare_engine::now();
-
     let is_state_usable = state.is_usable();
     let mut saved_state = state.lock();
-    let is_done = |record: usize| records.get(record).is_some_and(is_up_to_date);
-    discovery::forget_deleted_names(settings, &mut saved_state, is_done);
-    let mut evaluation = daemon::evaluate_single_run(
-        settings,
-        setup,
-        records,
-        &mut saved_state,
-        now,
-        &output.cleaner,
-    );
-    let detections = &outcome.round.detections;
-    let stranded =
-        address_notes::stranded::take_warnings(settings, &mut saved_state, detections, now);
-    outcome.notes.extend(app_notes::warning_texts(&stranded));
-    evaluation.remembered_events.extend(stranded);
+
+    let facts = CheckFacts::of_single_round(settings, &output.cleaner, &mut outcome.round, now);
+    let mut evaluation =
+        close_single_run(setup, &mut saved_state, facts, is_state_usable, &app_problems.failures);
+    outcome.notes.extend(app_notes::warning_texts(&evaluation.stranded));
     evaluation.remembered_events.extend(unlisted);
-    Arc::make_mut(&mut evaluation.status).left_behind =
-        left_behind::find(&saved_state, Some(settings));
 
     // The state contains which changes are in the history, so the history is written first.
     let state_dir = settings.state_dir.value.as_deref();
-    let mut events = Vec::new();
-    // Without a state file, each run would find the same again.
-    if is_state_usable {
-        let check = CheckResults { started: outcome.round.started, detections, records };
-        events = note_public_addresses(check, settings, &mut saved_state);
-        events.extend(problem_ends::after_check(&mut saved_state, settings, now));
-    }
-    events.append(&mut evaluation.problem_ends);
+    let mut events = std::mem::take(&mut evaluation.history);
     events.extend(evaluation.events.iter().chain(&evaluation.remembered_events).cloned());
     if !is_state_usable {
         // No later run will know the problem, so its alarms must get an entry of their own.
@@ -84,7 +53,7 @@ pub(super) fn save(
             && record.outcome.fault().is_some()
             && !record.retry.was_held
     };
-    if !state.is_usable() && records.iter().any(is_new_failure) {
+    if !state.is_usable() && outcome.round.records.iter().any(is_new_failure) {
         outcome.notes.push(note(
             "without a state file, each run sends a failed update again, and providers ban \
              clients for that; make `state_dir` writable",
@@ -108,7 +77,7 @@ fn changes_verdict(record: &RecordEvent, saved: &SavedState) -> bool {
 
     let key = record.account_rrset_key();
     let was_wrong = saved.dns_finding(&key).and_then(DnsFinding::difference).is_some();
-    let was_failing = saved.incidents.of(&key).is_some();
+    let was_failing = saved.incidents().of(&key).is_some();
     is_up_to_date(record) && (was_failing || was_wrong != record.dns.error().is_some())
 }
 

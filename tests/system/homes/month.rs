@@ -11,6 +11,8 @@ mod provider;
 mod referee;
 
 use dynflare::config::{self, ConfigArguments, Environment, SecretsToRead, Settings};
+use dynflare_check::last_run::LastRunRecords;
+use dynflare_check::{CheckFacts, close_single_run};
 use dynflare_core::scheduler::{DetectionPath, RoundCause};
 use dynflare_daemon::service::ServiceManager;
 use dynflare_daemon::trigger::{Sentinel, SentinelAnswer};
@@ -28,7 +30,6 @@ use dynflare_provider::RequestBudgets;
 use dynflare_report::event::LogEvent;
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::status::DaemonStatus;
-use dynflare_report::status::last_run::LastRunRecords;
 use dynflare_round_setup::RoundSetup;
 use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::folder::Folder;
@@ -92,15 +93,10 @@ async fn month_with_cron(seed: u64) {
             let state = StateHandle::new(saved_state, file).for_single_run();
             let round =
                 setup.round(&settings, setup.records.to_vec(), state.clone(), RoundMode::Apply);
-            let records = home.clone().check(round, None).await.records;
-            let run = dynflare_daemon::evaluate_single_run(
-                &settings,
-                &setup,
-                &records,
-                &mut state.lock(),
-                now(),
-                &Cleaner::default(),
-            );
+            let mut round = home.clone().check(round, None).await;
+            let cleaner = Cleaner::default();
+            let facts = CheckFacts::of_single_round(&settings, &cleaner, &mut round, now());
+            let run = close_single_run(&setup, &mut state.lock(), facts, true, &[]);
             home.lock().referee.note_events(&run.events);
             let warning = state.finish_run(now());
             assert!(warning.is_none(), "{warning:?}");

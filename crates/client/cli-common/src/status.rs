@@ -11,6 +11,7 @@ use crate::options::OutputFormat;
 use crate::output::Output;
 use crate::reader_files;
 use crate::state_dirs::StateDirs;
+use dynflare_check::last_run::{ConfiguredRecords, LastRunRecords};
 use dynflare_config::{self as config, Environment, RecordSelector, RecordSettings, Settings};
 use dynflare_daemon::control::{ControlRequest, ask};
 use dynflare_engine::state_file;
@@ -22,7 +23,6 @@ use dynflare_net::text::suggest::nearest;
 use dynflare_report::history;
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::human::DetailLevel;
-use dynflare_report::status::last_run::{ConfiguredRecords, LastRunRecords};
 use dynflare_report::status::{DaemonStatus, text};
 use dynflare_report::style::Style;
 use dynflare_report::words::join_and;
@@ -148,7 +148,8 @@ pub async fn current(folders: &StateDirs, last_run: &Path, settings: &Settings) 
 /// failing.
 fn of_saved_records(folder: &Path, settings: &Settings) -> DaemonStatus {
     let state = state_file::load_read_only(folder).saved_state;
-    let keys = state.entries().map(|(key, _)| key).chain(state.incidents.all().map(|(key, _)| key));
+    let keys =
+        state.entries().map(|(key, _)| key).chain(state.incidents().all().map(|(key, _)| key));
     let saved: BTreeSet<RecordIdentity> = keys.map(RecordIdentity::from).collect();
 
     let mut events = Vec::new();

@@ -14,10 +14,8 @@ use crate::discovery::{DiscoveryDomain, DiscoverySettings, PlatformSettings};
 use crate::records::record::RecordSettings;
 use crate::settings::Settings;
 use crate::values::diagnostic::Diagnostic;
-use dynflare_core::Timestamp;
 use dynflare_core::desired::app_rules::AppRules;
 use dynflare_core::desired::apps::{AppNames, AppNeed, AppRequest};
-use dynflare_core::failure::problem::ProblemEnd;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::SavedState;
@@ -44,10 +42,9 @@ impl Settings {
         });
     }
 
-    /// Forgets the excluded records that Dynflare has never written. If the user excludes a
-    /// hostname because of a conflict, the status would otherwise keep showing that failure.
-    pub fn forget_excluded_records(&self, state: &mut SavedState, now: Timestamp) {
-        let Some(discovery) = &self.discovery else { return };
+    /// The excluded records in the state that Dynflare has never written.
+    pub fn unwritten_excluded_records(&self, state: &SavedState) -> Vec<AccountRrSetKey> {
+        let Some(discovery) = &self.discovery else { return Vec::new() };
         let configured = self.configured_names();
         let is_obsolete = |key: &&AccountRrSetKey| {
             let name = &key.key.name;
@@ -59,12 +56,7 @@ impl Settings {
         };
 
         let keys = state.all_details().map(|(key, _)| key);
-        for key in keys.filter(is_obsolete).cloned().collect_vec() {
-            state.reset_record(&key, &SavedState::default());
-            state.note_left_name(&key, None);
-            state.incidents.end(&key);
-            state.problems.leave(&key, |_| true, ProblemEnd::Removed, now);
-        }
+        keys.filter(is_obsolete).cloned().collect()
     }
 
     /// Replaces the records of apps with those that the state requests. Those of stopped apps are

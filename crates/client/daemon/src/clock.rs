@@ -31,11 +31,4 @@ impl DaemonClock {
         let after = Duration::from_millis(moment.millis()).min(DECADES) + Duration::from_millis(1);
         self.start + after
     }
-
-    /// The expected system time at a moment.
-    pub(super) fn wall_of(now: CurrentTime, moment: MonotonicTime) -> Timestamp {
-        let ahead = now.at.until(moment).as_secs();
-        let behind = moment.until(now.at).as_secs();
-        now.wall.plus(ahead).minus(behind)
-    }
 }

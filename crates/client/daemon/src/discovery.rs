@@ -35,8 +35,8 @@ use dynflare_messages::clean::Cleaner;
 use dynflare_net::Network;
 pub(crate) use notes::{empty_platform_note, quote_labels};
 use serde_json::Value;
-pub(crate) use silent_platform::{note_silent_platforms, silent_platform};
-pub use single_run::{AppProblems, find_apps, forget_deleted_names};
+pub(crate) use silent_platform::silent_platform;
+pub use single_run::{AppProblems, find_apps};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -198,7 +198,11 @@ pub(crate) fn note_listings(
     }
     settings.retain_app_names(&mut state.apps);
     let latest = listings.iter().map(|(.., time)| *time).max();
-    settings.forget_excluded_records(state, latest.unwrap_or_else(dynflare_engine::now));
+    dynflare_check::apps::forget_excluded(
+        settings,
+        state,
+        latest.unwrap_or_else(dynflare_engine::now),
+    );
     state.forget_ended_apps(discovery.grace);
     let requested = state.apps.requests(discovery.grace);
     let configured: BTreeSet<&DomainName> =

@@ -1,10 +1,9 @@
 //! The daemon of `dynflare run`.
 //!
 //! `dynflare_core::scheduler` decides what happens next. [`run`](run()) is the loop that executes
-//! it, [`trigger`] watches for changes, and [`service`] notifies the service manager. `recorder`
-//! creates the status report for the [`control`] socket, the web UI and `dynflare status`. The
-//! caller provides the [`DaemonDependencies`]. A single run is not a daemon, but
-//! [`evaluate_single_run`] evaluates it in the same way.
+//! it, [`trigger`] watches for changes, and [`service`] notifies the service manager. The crate
+//! `dynflare_check` closes each check, and creates the status report for the [`control`] socket,
+//! the web UI and `dynflare status`. The caller provides the [`DaemonDependencies`].
 //!
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
@@ -17,13 +16,9 @@ pub mod discovery;
 mod kubernetes;
 mod late_results;
 mod lease;
-mod record_tracker;
-mod recorder;
 mod run;
 pub mod service;
 mod sign_of_life;
-mod single_run;
-mod translate;
 pub mod trigger;
 
 pub use actions::{
@@ -35,7 +30,6 @@ use dynflare_config::Settings;
 use dynflare_report::status::DaemonStatus;
 pub use late_results::{LateResultSender, run_with_late_results};
 pub use lease::Replica;
-pub use single_run::{SingleRunOutcome, evaluate_single_run};
 use std::sync::Arc;
 use tokio::sync::watch;
 

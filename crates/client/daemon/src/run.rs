@@ -28,14 +28,15 @@ use crate::confirmation::{ConfirmationResults, Confirmations};
 use crate::dependencies::DaemonDependencies;
 use crate::late_results::LateResultSender;
 use crate::lease::{LeaseStateWriter, Replica};
-use crate::recorder::{Recorder, alarms};
 use crate::sign_of_life::{self, SignOfLife};
-use crate::trigger::{Sentinel, SentinelAnswer, Trigger};
+use crate::trigger::{Sentinel, SentinelAnswer, Trigger, TriggerKind};
 use apps::AppReports;
+use dynflare_check::{IncidentNews, Recorder, problem_ends};
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::Timestamp;
 use dynflare_core::name::DomainName;
 use dynflare_core::saved_state::SavedState;
+use dynflare_core::scheduler::lease::LeaseRole;
 use dynflare_core::scheduler::{
     CurrentTime, DaemonEvent, DetectionPath, RoundCause, RoundTrigger, SchedulerAction,
 };
@@ -49,7 +50,7 @@ use dynflare_net::files::file_versions::FileVersions;
 use dynflare_provider::{CredentialPermissions, RequestBudgets};
 use dynflare_report::event::{LogEvent, RecordEvent};
 use dynflare_report::history_event::HistoryEvent;
-use dynflare_report::status::DaemonStatus;
+use dynflare_report::status::{DaemonStatus, TriggerStatus};
 use dynflare_report::words::pluralize;
 use dynflare_round_setup::{self as round_setup, RoundSetup};
 use dynflare_unlisted::UnlistedWorker;
@@ -57,7 +58,7 @@ use futures_util::future::OptionFuture;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use tokio::sync::{mpsc, watch};
-use tokio::task::{JoinHandle, JoinSet};
+use tokio::task::{JoinError, JoinHandle, JoinSet};
 use tokio::time::{Instant, sleep_until};
 
 /// A running round.
@@ -94,28 +95,12 @@ enum BackgroundOutcome {
     None,
 }
 
-/// The kinds of events that the loop tells apart.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum EventKind {
-    /// A round has ended, or a slow provider has answered.
-    Results,
-    /// The user has asked for a check.
-    Kick,
-    Tick,
-    NewConfig,
-    Other,
-}
-
-impl EventKind {
-    fn of(event: &DaemonEvent) -> Self {
-        match event {
-            DaemonEvent::RoundEnded(_) | DaemonEvent::Answered(_) => Self::Results,
-            DaemonEvent::Noticed(RoundTrigger::Kick) => Self::Kick,
-            DaemonEvent::Tick => Self::Tick,
-            DaemonEvent::Loaded(Ok(_)) => Self::NewConfig,
-            _ => Self::Other,
-        }
-    }
+/// What wakes the loop.
+enum LoopEvent {
+    RoundEnded(Result<RoundOutcome, JoinError>),
+    /// A slow provider has answered.
+    LateResults(Vec<RecordEvent>),
+    Other(DaemonEvent),
 }
 
 /// Why the configuration is loaded again.
@@ -145,6 +130,7 @@ pub(super) struct Daemon {
     budgets: RequestBudgets,
     clock: DaemonClock,
     recorder: Recorder,
+    triggers: BTreeMap<TriggerKind, TriggerStatus>,
     state: StateHandle,
     /// Stores the state for other replicas during the current term.
     lease: Option<LeaseStateWriter>,
@@ -225,6 +211,7 @@ impl Daemon {
             budgets,
             clock,
             recorder,
+            triggers: BTreeMap::new(),
             state,
             lease: None,
             was_standby: false,
@@ -262,7 +249,7 @@ impl Daemon {
         self.log_start();
         self.detect_for_first_screen();
 
-        let mut event = DaemonEvent::Tick;
+        let mut event = LoopEvent::Other(DaemonEvent::Tick);
         loop {
             for action in self.handle_event(event) {
                 if action == SchedulerAction::End {
@@ -277,59 +264,79 @@ impl Daemon {
         }
     }
 
-    /// Passes an event to the scheduler, reports its consequences, and returns the next actions.
-    fn handle_event(&mut self, event: DaemonEvent) -> Vec<SchedulerAction> {
+    /// Processes an event, reports its consequences, and returns the next actions.
+    fn handle_event(&mut self, event: LoopEvent) -> Vec<SchedulerAction> {
         self.give_sign_of_life_if_due();
 
-        let kind = EventKind::of(&event);
-        if kind == EventKind::Kick {
+        let mut actions = match event {
+            LoopEvent::RoundEnded(result) => self.close_round(result),
+            LoopEvent::LateResults(events) => self.close_late_results(events),
+            LoopEvent::Other(event) => return self.handle_other_event(event),
+        };
+
+        actions.extend(self.reload_if_outdated(self.clock.now()));
+        self.report_other_addresses();
+        self.show_unlisted_hostnames();
+        actions
+    }
+
+    /// Passes an event without results to the scheduler.
+    fn handle_other_event(&mut self, event: DaemonEvent) -> Vec<SchedulerAction> {
+        let is_kick = matches!(event, DaemonEvent::Noticed(RoundTrigger::Kick));
+        let is_new_config = matches!(event, DaemonEvent::Loaded(Ok(_)));
+        let is_tick = matches!(event, DaemonEvent::Tick);
+
+        if is_kick {
             self.unlisted.request_listing();
         }
-        if self.may_have_outside_fix(kind) {
+        // The user may have fixed a problem with a single run.
+        if is_kick || (is_tick && self.recorder.scheduler.has_suspended_record()) {
             self.refresh_state();
         }
 
         let now = self.clock.now();
-        let is_empty_check = self.check_without_records_if_due(now);
-        let is_check = is_empty_check || matches!(kind, EventKind::Results | EventKind::Kick);
-
+        let is_check = self.check_without_records_if_due(now) || is_kick;
         let mut actions = self.recorder.scheduler.handle_event(now, event);
         if is_check {
             actions.extend(self.reload_if_outdated(now));
         }
 
-        self.save_and_report(kind, &actions, now);
-        if is_check || kind == EventKind::NewConfig {
+        if is_new_config {
+            self.end_abandoned_problems(now.wall);
+        }
+        // The configuration may be invalid, or a round may hang.
+        if actions.iter().any(|action| matches!(action, SchedulerAction::Tell(_))) {
+            let news = self.recorder.note_incidents(&actions, &mut self.state.lock(), now);
+            self.save_and_report(news, now);
+        }
+
+        if is_check || is_new_config {
             self.report_other_addresses();
             self.show_unlisted_hostnames();
         }
         actions
     }
 
-    /// Whether the user may have fixed a problem with a single run.
-    fn may_have_outside_fix(&self, kind: EventKind) -> bool {
-        kind == EventKind::Kick
-            || (kind == EventKind::Tick && self.recorder.scheduler.has_suspended_record())
+    /// Ends the problems of the records that a new configuration has paused or removed.
+    fn end_abandoned_problems(&self, now: Timestamp) {
+        if self.role() != LeaseRole::Writer {
+            return;
+        }
+
+        let ends = problem_ends::of_unchecked_records(&mut self.state.lock(), &self.settings, now);
+        if !ends.is_empty() {
+            self.publish_events(&ends);
+            self.save_state_if_changed();
+        }
     }
 
-    /// Saves the state, and reports the outcomes of records and the incidents among the actions.
-    fn save_and_report(&mut self, kind: EventKind, actions: &[SchedulerAction], now: CurrentTime) {
-        if matches!(kind, EventKind::Results | EventKind::NewConfig) {
-            self.end_abandoned_problems(now.wall);
-        }
+    /// Saves the state, and reports the outcomes of records and these incidents.
+    fn save_and_report(&mut self, news: IncidentNews, now: CurrentTime) {
+        self.publish_events(&news.ends);
+        self.save_state_if_changed();
+        self.share_results();
 
-        let notifications = alarms::notifications(actions);
-        let mut incidents = Vec::new();
-        if kind == EventKind::Results || !notifications.is_empty() {
-            let news = self.recorder.note_incidents(&notifications, &mut self.state.lock(), now);
-            self.publish_events(&news.ends);
-            incidents = news.events;
-            incidents.extend(news.outdated_alarms);
-
-            self.save_state_if_changed();
-            self.share_results();
-        }
-
+        let incidents = [news.events, news.outdated_alarms].concat();
         self.report_records();
         self.notify_incidents(&incidents);
         for end in self.recorder.take_problem_ends(&incidents, now.wall) {
@@ -338,7 +345,7 @@ impl Daemon {
     }
 
     /// Waits for the next event.
-    async fn next(&mut self) -> DaemonEvent {
+    async fn next(&mut self) -> LoopEvent {
         loop {
             let due = self
                 .recorder
@@ -369,10 +376,8 @@ impl Daemon {
                     None
                 }
                 // A late outcome of a round must be processed after the end of the round.
-                Some(result) = OptionFuture::from(round) => {
-                    Some(DaemonEvent::RoundEnded(self.round_ended(result)))
-                }
-                Some(events) = self.late_results.recv() => Some(self.store_late_results(events)),
+                Some(result) = OptionFuture::from(round) => return LoopEvent::RoundEnded(result),
+                Some(events) = self.late_results.recv() => return LoopEvent::LateResults(events),
                 event = self.unlisted.next() => {
                     self.handle_unlisted_event(event);
                     None
@@ -393,7 +398,7 @@ impl Daemon {
                 }
             };
             if let Some(event) = event {
-                return event;
+                return LoopEvent::Other(event);
             }
         }
     }
@@ -407,7 +412,13 @@ impl Daemon {
                 .is_loading_config()
                 .then(|| self.apply_loaded_config(*config)),
             BackgroundOutcome::SentinelAnswered { path, answer, asked } => {
-                self.recorder.note_sentinel_answer(&path, answer, asked);
+                match answer {
+                    SentinelAnswer::Address(_) | SentinelAnswer::Unusable => {
+                        self.recorder.note_reply(&path);
+                    }
+                    SentinelAnswer::Silence => self.recorder.note_silence(&path, asked),
+                    SentinelAnswer::NotAsked => {}
+                }
                 Some(DaemonEvent::Sighted(path, answer.address()))
             }
             BackgroundOutcome::Detected(report) => {
@@ -449,7 +460,7 @@ impl Daemon {
     /// Adopts the state and incidents that other processes have saved.
     fn refresh_state(&mut self) {
         self.state.refresh();
-        self.recorder.scheduler.sync_incidents(&self.state.lock().incidents, self.clock.now());
+        self.recorder.scheduler.sync_incidents(self.state.lock().incidents(), self.clock.now());
     }
 
     /// The state for a round with the current settings.
@@ -530,6 +541,7 @@ impl Daemon {
         self.note_platform_outage();
         self.recorder.show_problems(&self.state.lock());
         self.recorder.daemon.problems = self.problems();
+        self.recorder.daemon.triggers = self.triggers.values().cloned().collect();
         self.dependencies.host.borrow_mut().complete_status(&mut self.recorder.daemon);
         self.recorder.daemon.counters.requests = self.budgets.request_counts();
         self.update_lease_status();

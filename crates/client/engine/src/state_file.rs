@@ -273,7 +273,7 @@ impl StateFile {
             // user would never be notified.
             Err(_)
                 if base.is_equivalent_to(saved_state)
-                    && base.incidents == saved_state.incidents =>
+                    && base.incidents() == saved_state.incidents() =>
             {
                 None
             }

@@ -17,17 +17,13 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use thiserror::Error;
 
-mod changes;
-mod public_addresses;
 mod read;
 mod removals;
 #[cfg(test)]
 mod tests;
 
-pub use changes::unreported_changes;
-pub use public_addresses::{CheckResults, note_public_addresses};
 pub use read::{HistoryContents, ends_with_invalid_config, read, read_each};
-pub(crate) use removals::TaskRemovals;
+pub use removals::TaskRemovals;
 
 /// The name of the current file.
 pub const FILE_NAME: &str = "history.jsonl";

@@ -35,7 +35,6 @@ pub mod nat;
 pub mod network_state;
 mod option_place;
 pub mod outcome_text;
-pub mod problem_ends;
 pub mod record_problem;
 pub mod result_causes;
 pub mod revealed_address;

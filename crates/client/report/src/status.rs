@@ -5,7 +5,6 @@
 
 use crate::address_notes::AddressNote;
 use crate::detection::{DetectionReport, LocalRoute};
-use crate::dns_text::{DifferingRecord, explain_difference};
 use crate::follow_status::FollowStatus;
 use crate::history_event::{HistoryEvent, StoredBallot, family_number};
 use crate::left_behind::LeftBehindNote;
@@ -15,12 +14,10 @@ use crate::{time_format, words};
 use dynflare_core::Timestamp;
 use dynflare_core::failure::problem::ProblemKey;
 use dynflare_core::pacing::millis;
+use dynflare_core::saved_state::RecordWarning;
 use dynflare_core::saved_state::dns_finding::DnsFinding;
-use dynflare_core::saved_state::dns_state::DnsState;
-use dynflare_core::saved_state::{RecordDetails, RecordWarning};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::Explanation;
-use dynflare_messages::hint::Hint;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_net::files::file_versions::FileVersions;
 use serde::{Deserialize, Serialize};
@@ -32,7 +29,6 @@ use std::path::PathBuf;
 mod condition;
 mod current_problems;
 mod impact;
-pub mod last_run;
 mod name_rows;
 mod problem;
 pub mod problem_text;
@@ -644,48 +640,6 @@ impl RecordStatus {
     /// What this status means for the user.
     pub fn condition(&self) -> RecordCondition {
         RecordCondition::of(self)
-    }
-
-    /// Adds the saved details. Warnings only count while the record has no other problem.
-    #[must_use]
-    pub fn with_details(mut self, details: &RecordDetails) -> Self {
-        self.proxied = details.proxied;
-        self.source.clone_from(&details.source);
-        if self.condition().is_accepted() {
-            self.warnings.clone_from(&details.warnings);
-            self.right = !self.warnings.iter().any(|warning| warning.differs);
-        } else if self.cause.is_some() {
-            self.values = details.seen_values().map(<[String]>::to_vec).or(self.values);
-            self.desired.clone_from(&details.desired);
-            self.hint = self.hint.or_else(|| details.hint.clone());
-        }
-        self
-    }
-
-    /// Adds what DNS has shown, after the details. Its error or warning comes first, unless the
-    /// record fails anyway.
-    #[must_use]
-    pub fn with_dns(mut self, state: &DnsState) -> Self {
-        let is_managed = !matches!(self.state, RecordState::Paused | RecordState::NotConfigured);
-        let (Some(finding), true) = (state.finding(), is_managed) else { return self };
-        self.in_dns = finding.other_values().map(<[String]>::to_vec);
-        self.dns = Some(finding.clone());
-        if matches!(self.condition(), RecordCondition::Failing | RecordCondition::Outdated) {
-            return self;
-        }
-
-        let values = self.values.as_deref().unwrap_or_default();
-        let record = DifferingRecord { name: &self.record.name, values, repeat_obstacle: None };
-        if let Some(explanation) = explain_difference(state, record, &Cleaner::default()) {
-            self.short_hint = explanation.hint.as_ref().and_then(Hint::without_details);
-            self.warnings.insert(0, explanation.clone().stored(state.error().is_some()));
-            self.explanations.push(explanation);
-        }
-        if let Some(error) = state.error() {
-            self.right = false;
-            self.since = error.since;
-        }
-        self
     }
 
     /// Whether DNS has shown that visitors get a wrong value or none, whether the correction fails

@@ -5,7 +5,6 @@ use crate::address_facts::{self, desired_address, is_default_route, omitted_addr
 use crate::due_listings::{CheckOrigin, DueListings, DueZones};
 use crate::first_run::FirstChanges;
 use crate::follow::{FollowNews, FollowUp};
-use crate::zone_problems;
 use crate::zones::UnlistedContext;
 use dynflare_config::Settings;
 use dynflare_core::Timestamp;
@@ -166,7 +165,6 @@ impl UnlistedWorker {
         zones: &[Option<&str>],
         now: Timestamp,
     ) {
-        zone_problems::end_obsolete(&mut context.state.lock(), context.settings, now);
         self.start_first_listing(context, zones, now);
 
         if self.following.is_empty() {

@@ -4,9 +4,9 @@
 //! depends on it. [`dynflare_report::left_behind`] shows the saved hostnames until they are
 //! corrected or added.
 
-use crate::zone_problems;
 use crate::zone_search::FurtherSearch;
 use crate::zones::{MAX_USED_ZONES, PARALLEL_LISTINGS, RecordZones, TIME_LIMIT, UnlistedContext};
+use dynflare_check::zone_problems;
 use dynflare_config::{ClaimedNames, Settings};
 use dynflare_core::Timestamp;
 use dynflare_core::address::Prefix;

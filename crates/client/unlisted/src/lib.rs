@@ -24,7 +24,6 @@ mod first_run;
 pub mod follow;
 mod rules;
 mod single_run;
-mod zone_problems;
 pub mod zone_search;
 mod zones;
 

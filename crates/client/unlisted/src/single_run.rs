@@ -4,7 +4,6 @@ use crate::address_facts;
 use crate::due_listings::{CheckOrigin, DueZones, LeftBehindAnnouncement};
 use crate::first_run::FirstChanges;
 use crate::follow::{FollowNews, FollowUp};
-use crate::zone_problems;
 use crate::zones::{RecordZones, UnlistedContext};
 use dynflare_engine::now;
 use dynflare_engine::round::RoundOutcome;
@@ -32,16 +31,6 @@ pub struct UnlistedOutcome {
 /// Call this after a round that has updated all records. The state file must still be open,
 /// and the caller saves it afterwards.
 pub async fn after_single_run(
-    context: UnlistedContext<'_>,
-    round: &RoundOutcome,
-    origin: CheckOrigin,
-) -> UnlistedOutcome {
-    let outcome = update_and_search(context, round, origin).await;
-    zone_problems::end_obsolete(&mut context.state.lock(), context.settings, now());
-    outcome
-}
-
-async fn update_and_search(
     context: UnlistedContext<'_>,
     round: &RoundOutcome,
     origin: CheckOrigin,

@@ -28,8 +28,7 @@ impl SavedState {
             local,
             left_alone,
             suspensions,
-            incidents,
-            problems,
+            health,
             apps,
             unlisted,
             uplinks,
@@ -49,9 +48,7 @@ impl SavedState {
             && local.is_equivalent_to(&other.local)
             && *left_alone == other.left_alone
             && *suspensions == other.suspensions
-            && incidents.has_same_notifications(&other.incidents)
-            && incidents.has_same_outdated_records(&other.incidents)
-            && problems.is_equivalent_to(&other.problems)
+            && health.is_equivalent_to(&other.health)
             && *apps == other.apps
             && *unlisted == other.unlisted
             && *uplinks == other.uplinks
@@ -77,8 +74,7 @@ impl SavedState {
             outcomes,
             shared,
             suspensions,
-            incidents,
-            problems,
+            health,
             apps,
             unlisted,
             // These describe the network of the other machine, and its log.
@@ -98,8 +94,7 @@ impl SavedState {
         self.outcomes = outcomes;
         self.shared = shared;
         self.suspensions = suspensions;
-        self.incidents = incidents;
-        self.problems = problems;
+        self.health = health;
         self.apps = apps;
         self.unlisted = unlisted;
     }
@@ -114,8 +109,7 @@ impl SavedState {
             outcomes,
             left_alone,
             suspensions,
-            incidents,
-            problems,
+            health,
             apps,
             unlisted,
             uplinks,
@@ -134,8 +128,7 @@ impl SavedState {
         outcomes.merge(&before.outcomes, &after.outcomes);
         apply_changes(left_alone, &before.left_alone, &after.left_alone);
         apply_changes(&mut suspensions.0, &before.suspensions.0, &after.suspensions.0);
-        apply_changes(&mut incidents.0, &before.incidents.0, &after.incidents.0);
-        problems.merge(&before.problems, &after.problems);
+        health.merge(&before.health, &after.health);
         apps.merge(&before.apps, &after.apps);
         unlisted.merge(&before.unlisted, &after.unlisted);
         routes.merge(&before.routes, &after.routes);
@@ -160,8 +153,7 @@ impl SavedState {
         }
     }
 
-    /// Applies only the changes of what describes the records. A task saves these, and leaves the
-    /// notifications to the next check.
+    /// Applies only the changes of what describes the records.
     pub fn merge_details(&mut self, before: &Self, after: &Self) {
         self.shared.merge(&before.shared, &after.shared);
         self.local.merge(&before.local, &after.local);
@@ -180,7 +172,7 @@ impl SavedState {
         now: Timestamp,
         is_used: impl Fn(&DomainName) -> bool,
     ) {
-        let Self { rrsets, outcomes, shared, local, left_alone, .. } = self;
+        let Self { rrsets, outcomes, shared, local, left_alone, health, .. } = self;
         let uses_proxy = shared.details.values().any(|details| details.proxied);
 
         rrsets.retain(|key, entry| {
@@ -198,6 +190,7 @@ impl SavedState {
 
         let is_needed = |key: &AccountRrSetKey| rrsets.contains_key(key) || is_used(&key.key.name);
         outcomes.retain(is_needed);
+        health.outdated_warnings.retain(|key, _| is_needed(key));
         shared.retain(is_needed);
         local.retain(is_needed);
         left_alone.retain(|key, _| is_used(&key.key.name));

@@ -168,7 +168,7 @@ impl DnsState {
         self.is_agreement().then_some(DnsNews::Recovered { since })
     }
 
-    /// Takes back [`Self::take_news`], because the news were not sent.
+    /// Keeps what the user has been told as it is in another version of this state.
     pub fn restore_news(&mut self, earlier: &Self) {
         self.notified_error = earlier.notified_error;
         self.is_warning_notified = earlier.is_warning_notified;

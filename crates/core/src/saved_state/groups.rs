@@ -14,7 +14,6 @@ use crate::saved_state::hidden_addresses::{HiddenAddress, HiddenAddressKey};
 use crate::saved_state::listed_addresses::ListedAddresses;
 use crate::saved_state::notice::wording::Wording;
 use crate::saved_state::other_addresses::{KeptRecord, RecordJob, SeenAddresses};
-use crate::saved_state::outdated::OutdatedWarning;
 use crate::saved_state::public_addresses::SavedPublicAddresses;
 use crate::saved_state::refusals::{FailedUpdate, ReportedWait};
 use crate::saved_state::takeovers::ReplacedAddress;
@@ -29,24 +28,21 @@ pub(super) type RecordMap<V> = BTreeMap<AccountRrSetKey, V>;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct PastOutcomes {
     pub(super) failed_updates: RecordMap<FailedUpdate>,
-    pub(super) outdated_warnings: RecordMap<OutdatedWarning>,
     pub(super) adoptions: RecordMap<Adoption>,
 }
 
 impl PastOutcomes {
     pub(super) fn merge(&mut self, before: &Self, after: &Self) {
-        let Self { failed_updates, outdated_warnings, adoptions } = self;
+        let Self { failed_updates, adoptions } = self;
 
         apply_changes(failed_updates, &before.failed_updates, &after.failed_updates);
-        apply_changes(outdated_warnings, &before.outdated_warnings, &after.outdated_warnings);
         apply_changes(adoptions, &before.adoptions, &after.adoptions);
     }
 
     /// Forgets deleted records. A failed update stays, because it ends by the rules for retries.
     pub(super) fn retain(&mut self, is_needed: impl Fn(&AccountRrSetKey) -> bool) {
-        let Self { outdated_warnings, adoptions, failed_updates: _ } = self;
+        let Self { adoptions, failed_updates: _ } = self;
 
-        outdated_warnings.retain(|key, _| is_needed(key));
         adoptions.retain(|key, _| is_needed(key));
     }
 }

@@ -5,6 +5,7 @@
 //! daemon's memory.
 
 use crate::desired::apps::AppNames;
+use crate::failure::health::{Health, OutdatedWarning};
 use crate::failure::incident::Incidents;
 use crate::failure::problem::OpenProblems;
 use crate::failure::suspension::Suspensions;
@@ -27,7 +28,6 @@ use crate::saved_state::listed_addresses::ListedAddresses;
 use crate::saved_state::notice::ShownNotices;
 use crate::saved_state::notice::wording::Wording;
 use crate::saved_state::other_addresses::{KeptRecord, RecordJob, SeenAddresses};
-use crate::saved_state::outdated::OutdatedWarning;
 use crate::saved_state::public_addresses::SavedPublicAddresses;
 use crate::saved_state::refusals::{FailedUpdate, ReportedWait};
 use crate::saved_state::takeovers::ReplacedAddress;
@@ -136,7 +136,7 @@ impl Serialize for SavedState {
             wide_votes: Cow::Borrowed(&self.wide_votes),
             sources: Cow::Borrowed(&self.breakers),
             stops: Cow::Borrowed(&self.suspensions),
-            troubles: Cow::Borrowed(&self.incidents),
+            troubles: Cow::Borrowed(&self.health.incidents),
             notices: Cow::Borrowed(&self.notices),
             zones: Cow::Borrowed(&self.zones),
             services: Cow::Borrowed(&self.apps),
@@ -151,7 +151,7 @@ impl Serialize for SavedState {
             kept: Cow::Borrowed(&self.shared.kept),
             dropped: Cow::Borrowed(&self.shared.dropped),
             jobs: Cow::Borrowed(&self.local.jobs),
-            outdated: Cow::Borrowed(&self.outcomes.outdated_warnings),
+            outdated: Cow::Borrowed(&self.health.outdated_warnings),
             adopted: Cow::Borrowed(&self.outcomes.adoptions),
             left_alone: Cow::Borrowed(&self.left_alone),
             large_zones: Cow::Borrowed(&self.large_zones),
@@ -160,7 +160,7 @@ impl Serialize for SavedState {
             listed_addresses: Cow::Borrowed(&self.local.listed_addresses),
             public_addresses: Cow::Borrowed(&self.shared.public_addresses),
             hidden_addresses: Cow::Borrowed(&self.shared.hidden_addresses),
-            problems: Cow::Borrowed(&self.problems),
+            problems: Cow::Borrowed(&self.health.problems),
         };
         stored.serialize(serializer)
     }
@@ -177,8 +177,11 @@ impl<'de> Deserialize<'de> for SavedState {
             wide_votes: stored.wide_votes.into_owned(),
             breakers: stored.sources.into_owned(),
             suspensions: stored.stops.into_owned(),
-            incidents: stored.troubles.into_owned(),
-            problems: stored.problems.into_owned(),
+            health: Health {
+                incidents: stored.troubles.into_owned(),
+                problems: stored.problems.into_owned(),
+                outdated_warnings: stored.outdated.into_owned(),
+            },
             notices: stored.notices.into_owned(),
             zones: stored.zones.into_owned(),
             apps: stored.services.into_owned(),
@@ -187,7 +190,6 @@ impl<'de> Deserialize<'de> for SavedState {
             unlisted: stored.watch.into_owned(),
             outcomes: PastOutcomes {
                 failed_updates: stored.refusals.into_owned(),
-                outdated_warnings: stored.outdated.into_owned(),
                 adoptions: stored.adopted.into_owned(),
             },
             shared: SharedDetails {

@@ -3,8 +3,9 @@
 use crate::failure::incident::{Incident, IncidentEntry, Incidents, SentNotification};
 use crate::failure::problem::ProblemAge;
 use crate::scheduler::Scheduler;
-use crate::scheduler::events::{AttemptOutcome, CurrentTime};
+use crate::scheduler::events::{AttemptOutcome, CurrentTime, SchedulerAction};
 use crate::scheduler::tracked_record::{TrackedRecord, alarm_threshold};
+use alloc::vec::Vec;
 use core::time::Duration;
 
 impl Scheduler {
@@ -56,6 +57,20 @@ impl Scheduler {
     #[must_use]
     pub fn for_single_run(self) -> Self {
         Self { lasting: Duration::ZERO, ..self }
+    }
+
+    /// Processes the results of that round, and returns the notifications that they cause.
+    pub fn end_single_run(
+        &mut self,
+        outcomes: impl IntoIterator<Item = (usize, AttemptOutcome)>,
+        now: CurrentTime,
+    ) -> Vec<SchedulerAction> {
+        let outcomes = outcomes.into_iter().map(|(record, outcome)| (record, outcome, false));
+
+        let mut actions = Vec::new();
+        self.process_outcomes(outcomes.collect(), now, &mut actions);
+        self.note_fine(now);
+        actions
     }
 
     /// Whether a problem of this age would cause an alarm if it were a record's first one.

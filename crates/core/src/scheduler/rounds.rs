@@ -329,7 +329,7 @@ impl Scheduler {
     }
 
     /// Processes the results of several records, with whether each attempt was interrupted.
-    fn process_outcomes(
+    pub(super) fn process_outcomes(
         &mut self,
         outcomes: Vec<(usize, AttemptOutcome, bool)>,
         now: CurrentTime,
@@ -363,7 +363,7 @@ impl Scheduler {
         }
     }
 
-    fn note_fine(&mut self, now: CurrentTime) {
+    pub(super) fn note_fine(&mut self, now: CurrentTime) {
         if self.unanswered.is_empty() && self.jobs.iter().all(|job| job.up_to_date == Some(true)) {
             self.last_healthy = Some(now.wall);
         }

@@ -131,13 +131,13 @@ impl Scripted {
     }
 
     /// Checks that a round starts with the last saved state, and saves an intended value.
+    #[expect(clippy::disallowed_methods, reason = "the test stands in for the crate `check`")]
     fn intends(&self, round: &Round) -> impl Future<Output = ()> + Send + 'static {
         let mut world = self.world();
         let mut state = round.state.lock();
         // Incidents, problems and details are managed by the loop itself.
         world.memory.merge_details(&SavedState::default(), &state);
-        world.memory.incidents = state.incidents.clone();
-        world.memory.problems = state.problems.clone();
+        world.memory.health_mut().clone_from(state.health_mut());
         assert_eq!(*state, world.memory, "the round has the last saved state");
         let place = round.records[0].account_rrset_key();
         let value = format!("203.0.113.{}", 100 + world.memory.managed_values(&place).len());

@@ -1,6 +1,7 @@
 //! Reads what the last run has saved in a state directory.
 
 use crate::status::records_of;
+use dynflare_check::last_run::LastRunRecords;
 use dynflare_config::Settings;
 use dynflare_config::following::{FollowEffect, SavedFollowers};
 use dynflare_core::Timestamp;
@@ -13,7 +14,6 @@ use dynflare_report::follow_status::FollowStatus;
 use dynflare_report::history;
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::left_behind::{self, LeftBehindNote};
-use dynflare_report::status::last_run::LastRunRecords;
 use dynflare_report::status::{DaemonProblem, DaemonStatus};
 use itertools::Itertools;
 use std::collections::BTreeSet;
@@ -108,7 +108,7 @@ fn hide_following_hostnames(
     }
 
     let saved =
-        state.entries().map(|(key, _)| key).chain(state.incidents.all().map(|(key, _)| key));
+        state.entries().map(|(key, _)| key).chain(state.incidents().all().map(|(key, _)| key));
     let saved: BTreeSet<RecordIdentity> = saved.map(RecordIdentity::from).collect();
     history.retain(|event| event.record.as_ref().is_none_or(|record| saved.contains(record)));
 }

@@ -1,13 +1,10 @@
 //! Describes a platform that does not answer. Its apps may request any names, so this is a failure.
 
 use dynflare_config::{Installation, InstallationKind, PlatformSettings};
-use dynflare_core::Timestamp;
-use dynflare_core::failure::problem::{ProblemAge, ProblemEnd, ProblemKey, ProblemText};
-use dynflare_core::saved_state::SavedState;
+use dynflare_core::failure::problem::ProblemKey;
 use dynflare_messages::shell::without_commands;
 use dynflare_net::resource::Resource;
 use dynflare_report::status::DaemonProblem;
-use itertools::Itertools as _;
 use std::path::Path;
 
 /// What Linux shows for a group outside the user namespace of this process.
@@ -32,23 +29,6 @@ pub(crate) fn silent_platform(platform: &PlatformSettings, reason: &str) -> Daem
     let reason = without_commands(reason);
     let key = Some(ProblemKey::Discovery);
     DaemonProblem { is_failure: true, key, ..DaemonProblem::new(title, reason, Some(&hint)) }
-}
-
-/// Saves that these platforms do not answer, or that all of them do. Returns how long the problem
-/// has lasted, if there is one.
-pub(crate) fn note_silent_platforms(
-    silent: &[DaemonProblem],
-    state: &mut SavedState,
-    now: Timestamp,
-) -> Option<ProblemAge> {
-    let Some(first) = silent.first() else {
-        state.problems.end(&ProblemKey::Discovery, ProblemEnd::Resolved, now);
-        return None;
-    };
-
-    let cause = silent.iter().map(DaemonProblem::sentence).join("; ");
-    let text = ProblemText { cause, hint: first.hint.clone(), ..ProblemText::default() };
-    Some(state.problems.note_failure(&ProblemKey::Discovery, text, [], now))
 }
 
 fn folder_hint(folder: &Path) -> &'static str {

@@ -1,18 +1,14 @@
 //! Apps in a single run, such as `dynflare plan`.
 
 use crate::discovery::{
-    AppListing, empty_platform_note, note_listings, note_silent_platforms, open, quote_labels,
-    silent_platform,
+    AppListing, empty_platform_note, note_listings, open, quote_labels, silent_platform,
 };
-use dynflare_config::{DiscoverySettings, Settings};
+use dynflare_config::Settings;
 use dynflare_core::Timestamp;
-use dynflare_core::desired::apps::AppNeed;
-use dynflare_core::failure::problem::ProblemKey;
 use dynflare_core::saved_state::SavedState;
 use dynflare_messages::problem::Problem;
 use dynflare_net::Network;
 use dynflare_report::status::DaemonProblem;
-use std::collections::BTreeSet;
 
 /// What has gone wrong in the search for apps.
 #[derive(Debug, Default)]
@@ -25,22 +21,6 @@ pub struct AppProblems {
     pub stops: Vec<String>,
     /// A note for each platform without a name in the domains.
     pub empty_platforms: Vec<Problem>,
-}
-
-impl AppProblems {
-    /// Saves whether the search of an update has failed. The history gets that after as many runs as
-    /// a failing record needs for its alarm.
-    pub fn save(&self, settings: &Settings, state: &mut SavedState, now: Timestamp) {
-        // Another job with the same state directory may have discovery.
-        if settings.discovery.is_none() {
-            return;
-        }
-
-        let age = note_silent_platforms(&self.failures, state, now);
-        if age.is_some_and(|age| age.checks >= settings.general.failing_after.value) {
-            state.problems.note_reported(&ProblemKey::Discovery);
-        }
-    }
 }
 
 /// Asks all platforms at the same time, notes their apps in the saved state, and adds the records
@@ -83,37 +63,4 @@ pub async fn find_apps(
     problems.notes = notes.problems.iter().chain(&option_problems).map(quote).collect();
     problems.stops = notes.stops.iter().map(quote).collect();
     problems
-}
-
-/// Forgets the names of apps that have ended, after a round has deleted their records. Records that
-/// existed before are kept, so `is_done` also counts: whether a record, by its position in the
-/// settings, is as desired. Returns whether the records of apps have changed.
-pub fn forget_deleted_names(
-    settings: &Settings,
-    state: &mut SavedState,
-    is_done: impl Fn(usize) -> bool,
-) -> bool {
-    let Some(DiscoverySettings { grace, .. }) = settings.discovery else { return false };
-    let before = state.apps.clone();
-    state.forget_ended_apps(grace);
-    let requests = state.apps.requests(grace);
-
-    let mut done = BTreeSet::new();
-    let mut open = BTreeSet::new();
-    let mut has_deleted_unwanted = false;
-    for (index, record) in settings.records.iter().enumerate().filter(|(_, one)| one.has_ended()) {
-        // The app still has the name, but the configuration no longer wants this record.
-        if requests.get(record.name()).is_some_and(|request| request.need != AppNeed::Ended) {
-            has_deleted_unwanted |= state.managed_values(&record.account_rrset_key()).is_empty();
-        } else if is_done(index) {
-            done.insert(record.name());
-        } else {
-            open.insert(record.name());
-        }
-    }
-
-    for name in done.difference(&open) {
-        state.apps.forget_ended(name, grace);
-    }
-    state.apps != before || has_deleted_unwanted
 }

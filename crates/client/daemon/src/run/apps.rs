@@ -1,16 +1,14 @@
 //! Notes the apps of platforms such as Docker, and replaces their records when they change.
 
+use crate::discovery;
 use crate::run::Daemon;
 use crate::trigger::{AppReport, TriggerKind};
-use crate::{discovery, translate};
+use dynflare_check::translate;
 use dynflare_config::{PlatformSettings, Settings};
 use dynflare_core::Timestamp;
 use dynflare_core::desired::apps::AppRequest;
 use dynflare_core::name::DomainName;
 use dynflare_core::saved_state::SavedState;
-use dynflare_core::scheduler::AttemptOutcome;
-use dynflare_report::address_notes::stranded;
-use dynflare_report::detection::DetectionReport;
 use dynflare_round_setup::RoundSetup;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -126,28 +124,6 @@ impl Daemon {
         self.recorder
             .scheduler
             .replace_records(translate::scheduler_settings(&self.settings, &self.setup), now);
-    }
-
-    /// Warns about the records of ended apps that lack the addresses of these detections.
-    pub(super) fn report_stranded_records(&mut self, detections: &[Arc<DetectionReport>]) {
-        if self.is_standby() {
-            return;
-        }
-
-        let now = self.clock.now().wall;
-        let warnings =
-            stranded::take_warnings(&self.settings, &mut self.state.lock(), detections, now);
-        self.notify_incidents(&warnings);
-    }
-
-    /// Forgets the apps whose records were deleted in a round.
-    pub(super) fn forget_deleted_apps(&mut self, endings: &BTreeMap<usize, AttemptOutcome>) {
-        let is_done = |record| {
-            matches!(endings.get(&record), Some(AttemptOutcome::Right | AttemptOutcome::Changed))
-        };
-        if discovery::forget_deleted_names(&self.settings, &mut self.state.lock(), is_done) {
-            self.recorder.scheduler.note_apps_changed(self.clock.now());
-        }
     }
 }
 

@@ -2,9 +2,8 @@
 
 use crate::run::Daemon;
 use crate::sign_of_life::INTERVAL;
-use dynflare_core::Timestamp;
+use dynflare_check::interruptions;
 use dynflare_engine::state_file;
-use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use tokio::time::Instant;
 
 impl Daemon {
@@ -24,19 +23,10 @@ impl Daemon {
         let folder = self.settings.state_dir.value.as_deref();
         let last_run =
             folder.and_then(|folder| state_file::last_run(folder, &self.state.lock(), now));
-        if let Some(start) = sign.give(last_run, now) {
-            self.report_gap(start, now);
-        }
-    }
+        let Some(start) = sign.give(last_run, now) else { return };
 
-    /// The problems that were open get an entry until the gap. Their incidents continue, so that
-    /// no alarm is repeated.
-    fn report_gap(&mut self, start: Timestamp, now: Timestamp) {
-        let parts = self.state.lock().problems.split_at_gap(start, now);
-        self.recorder.silences.retain(|_, _| false);
-
-        let mut events: Vec<_> = parts.into_iter().map(HistoryEvent::of_problem).collect();
-        events.push(HistoryEvent::new(now, None, HistoryEventDetails::Gap { since: start }));
+        let events =
+            interruptions::note_gap(&mut self.recorder, &mut self.state.lock(), start, now);
         self.publish_events(&events);
         self.save_state_if_changed();
     }

@@ -1,15 +1,15 @@
 //! Finds the problems of the daemon that do not concern a single record, and notifies the user of
 //! failures.
 
-use crate::discovery::{note_silent_platforms, quote_labels, silent_platform};
+use crate::discovery::{quote_labels, silent_platform};
 use crate::run::{BackgroundOutcome, Daemon};
 use crate::trigger::TriggerKind;
+use dynflare_check::{platforms, problem_ends};
 use dynflare_config::Installation;
 use dynflare_core::Timestamp;
 use dynflare_core::failure::problem::ProblemKey;
 use dynflare_net::text::quantity::pluralize;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, ProblemEnd};
-use dynflare_report::problem_ends;
 use dynflare_report::status::DaemonProblem;
 use std::time::Duration;
 
@@ -109,15 +109,15 @@ impl Daemon {
 
     /// The saved problem outlasts a restart, until each platform has answered.
     fn save_platform_problem(&self, silent: &[DaemonProblem], now: Timestamp) {
-        let is_open = self.state.lock().problems.get(&ProblemKey::Discovery).is_some();
+        let is_open = self.state.lock().problems().get(&ProblemKey::Discovery).is_some();
         if silent.is_empty() && (!is_open || !self.has_asked_platforms()) {
             return;
         }
 
         if !self.settings.platforms().is_empty() {
-            note_silent_platforms(silent, &mut self.state.lock(), now);
+            platforms::note_silent(silent, &mut self.state.lock(), now);
         } else if self.platform_outage.is_some() {
-            self.state.lock().problems.end(&ProblemKey::Discovery, ProblemEnd::Disabled, now);
+            platforms::note_disabled(&mut self.state.lock(), now);
         } else {
             // The problem belongs to another job.
             return;
@@ -152,7 +152,7 @@ impl Daemon {
             .filter(|outage| outage.since == since && !outage.is_reported);
         let Some(outage) = outage else { return };
         outage.is_reported = true;
-        self.state.lock().problems.note_reported(&ProblemKey::Discovery);
+        platforms::note_reported(&mut self.state.lock());
         self.save_state_if_changed();
 
         let now = self.clock.now().wall;

@@ -3,7 +3,7 @@
 use crate::run::Daemon;
 use dynflare_core::name::DomainName;
 use dynflare_core::scheduler::RoundCause;
-use dynflare_engine::round::RegularCheck;
+use dynflare_engine::round::{ManagedRecord, RegularCheck};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -35,13 +35,15 @@ impl Daemon {
     /// a domain that has moved still return its records, so they must not end an alarm.
     pub(super) fn may_have_other_name_servers(&self, cause: RoundCause) -> bool {
         let state = self.state.lock();
-        let differs =
-            |key| state.dns_finding(key).is_some_and(|finding| finding.difference().is_some());
+        let differs = |record: &ManagedRecord| {
+            let finding = state.dns_finding(&record.account_rrset_key());
+            finding.is_some_and(|finding| finding.difference().is_some())
+        };
         !matches!(cause, RoundCause::Schedule | RoundCause::Retry)
-            || self.recorder.positions.keys().any(differs)
+            || self.setup.records.iter().any(differs)
     }
 
     fn zone_of(&self, record: usize) -> Option<DomainName> {
-        DomainName::parse(self.recorder.records[record].status.zone.as_deref()?).ok()
+        DomainName::parse(self.recorder.zone(record)?).ok()
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::actions::{ConfigLoadError, ConfigLoadResult};
 use crate::run::{BackgroundOutcome, Daemon, sentinel};
-use crate::translate;
+use dynflare_check::translate;
 use dynflare_config::Settings;
 use dynflare_core::scheduler::{CurrentTime, DaemonEvent, SchedulerAction};
 use dynflare_report::status::ConfigStatus;
@@ -97,6 +97,9 @@ impl Daemon {
 
     /// Notes in the status which configuration was read.
     pub(super) fn note_config_status(&mut self) {
+        let pause = crate::trigger::sentinel::longest_pause(&self.settings);
+        self.recorder.daemon.sentinel_interval = pause.map(|pause| pause.as_secs());
+
         let (path, files) = (self.settings.config_file(), self.guard.files());
         self.recorder.daemon.config = ConfigStatus {
             path: path.and_then(|path| std::path::absolute(path).ok()),

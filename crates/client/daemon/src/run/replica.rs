@@ -3,6 +3,7 @@
 
 use crate::lease::{LeaseStateWriter, Replica};
 use crate::run::Daemon;
+use dynflare_check::replicas;
 use dynflare_config::Settings;
 use dynflare_core::scheduler::lease::LeaseRole;
 use dynflare_core::scheduler::{DaemonEvent, RoundTrigger};
@@ -36,13 +37,9 @@ impl Daemon {
     /// return their records.
     pub(super) fn adopt_writer_state(&self) {
         if self.is_standby()
-            && let Some(mut shared) = self.replica().and_then(Replica::writer_state)
+            && let Some(shared) = self.replica().and_then(Replica::writer_state)
         {
-            let mut state = self.state.lock();
-            // This replica observes the apps itself, and has problems of its own.
-            shared.apps = std::mem::take(&mut state.apps);
-            shared.problems = std::mem::take(&mut state.problems);
-            state.adopt_shared_part(shared);
+            replicas::follow_writer(&mut self.state.lock(), shared);
         }
     }
 
@@ -69,11 +66,7 @@ impl Daemon {
         if let Some(mut inherited) = lease.inherited() {
             // This replica has observed the apps differently, or not yet.
             inherited.apps.note_interruption(self.settings.app_grace());
-            if self.has_own_alarm {
-                inherited.incidents = self.state.lock().incidents.clone();
-                inherited.problems = self.state.lock().problems.clone();
-            }
-            self.state.lock().adopt_shared_part(inherited);
+            replicas::succeed_writer(&mut self.state.lock(), inherited, self.has_own_alarm);
         }
         self.lease = Some(lease);
         self.was_standby = false;
@@ -81,11 +74,7 @@ impl Daemon {
         self.save_with_lease();
         self.repeat_app_reports(&self.settings.clone());
         let now = self.clock.now();
-        self.recorder.scheduler.take_over(&self.state.lock().incidents, now);
-        // Another replica may have changed the records.
-        for record in &mut self.recorder.records {
-            record.up_to_date_values = None;
-        }
+        self.recorder.take_over(&self.state.lock(), now);
         if self.settings.discovery.is_some() {
             self.recorder.scheduler.note_apps_changed(now);
         }
@@ -97,7 +86,7 @@ impl Daemon {
         if self.has_own_alarm || !self.is_standby() {
             self.dependencies.host.borrow_mut().publish_events(events, &self.cleaner);
         }
-        self.has_own_alarm &= self.state.lock().incidents.all().next().is_some();
+        self.has_own_alarm &= self.state.lock().incidents().all().next().is_some();
     }
 
     /// Adds the lease to the status, and logs a problem with it.

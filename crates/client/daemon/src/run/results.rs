@@ -1,102 +1,61 @@
-//! Stores the outcome of each record, and passes its changes to the log and the notifications.
+//! Closes a check, and passes its news to the log, the history and the notifications.
 
-use crate::recorder::RecordNews;
 use crate::run::Daemon;
+use dynflare_check::{CheckFacts, Closer, RecordNews, ResultArrival, close_check};
 use dynflare_core::Timestamp;
-use dynflare_core::scheduler::lease::LeaseRole;
-use dynflare_core::scheduler::{AttemptOutcome, DaemonEvent, Scheduler};
-use dynflare_report::address_notes;
+use dynflare_core::scheduler::{AttemptOutcome, SchedulerAction};
+use dynflare_report::detection::DetectionReport;
 use dynflare_report::event::{LogEvent, RecordEvent, RecordOutcome};
 use dynflare_report::history_event::HistoryEvent;
-use dynflare_report::problem_ends;
-use dynflare_report::status::RecordState;
-use dynflare_round_setup::note_requester;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 impl Daemon {
-    /// Stores the outcomes of records, and reports changes. Returns the outcome for each index.
-    ///
-    /// If another round for a record follows at once, which `is_retry_imminent` tells, a missing
-    /// address is not reported as its failure.
-    pub(super) fn store_results(
+    /// Returns the next actions, and the outcome for the index of each record.
+    pub(super) fn close_check(
         &mut self,
-        events: Vec<RecordEvent>,
-        is_retry_imminent: impl Fn(&Scheduler, usize) -> bool,
-    ) -> BTreeMap<usize, AttemptOutcome> {
-        let now = self.clock.now().wall;
-        let mut endings = BTreeMap::new();
-        let mut news = Vec::new();
-        for mut event in events {
-            // The record may have been removed from the configuration.
-            let Some(&record) = self.recorder.positions.get(&event.account_rrset_key()) else {
-                continue;
-            };
+        started: Timestamp,
+        detections: &[Arc<DetectionReport>],
+        mut events: Vec<RecordEvent>,
+        arrival: ResultArrival<'_>,
+    ) -> (Vec<SchedulerAction>, BTreeMap<usize, AttemptOutcome>) {
+        for event in &mut events {
+            self.check_writer(event);
+        }
 
-            // The configuration was replaced before the write. There is nothing to report, because
-            // a round with the new one follows.
-            if event.write.is_superseded {
-                endings.insert(record, AttemptOutcome::NotAgreed);
-                continue;
-            }
+        let (settings, cleaner, now) = (&self.settings, &self.cleaner, self.clock.now());
+        let facts =
+            CheckFacts { settings, cleaner, started, now, detections, records: &mut events };
+        let by = Closer::Daemon { role: self.role(), arrival };
+        let news = close_check(&mut self.recorder, &mut self.state.lock(), facts, by);
 
-            let outcome = self.store_attempt(record, &mut event, now);
-            endings.insert(record, outcome);
-
-            let is_excused = outcome == AttemptOutcome::NotAgreed
-                && is_retry_imminent(&self.recorder.scheduler, record);
-            if !is_excused {
-                news.extend(self.store_result(record, event, outcome, now));
-            }
+        let mut history = news.history;
+        for (event, result) in events.into_iter().zip(news.results) {
+            let Some(result) = result else { continue };
+            self.follow_up(event, news.outcomes[&result.record], &result);
+            history.extend(result.into_history_events());
         }
 
         // Together, so that the history is only written once.
-        self.publish_events(&news);
-        endings
+        self.publish_events(&history);
+        self.notify_incidents(&news.stranded);
+        self.start_unlisted_work(now.wall);
+        self.save_and_report(news.incidents, now);
+        (news.actions, news.outcomes)
     }
 
-    /// Adds what only the daemon knows to the event, and returns the outcome for the scheduler.
-    fn store_attempt(
-        &mut self,
-        record: usize,
-        event: &mut RecordEvent,
-        now: Timestamp,
-    ) -> AttemptOutcome {
-        self.check_writer(event);
-        self.recorder.lines.add_evidence(event);
-        note_requester(event, &self.settings.records[record]);
-        self.recorder.note_attempt(record, event, now)
-    }
-
-    /// Stores one outcome, and queues its lines for the log. Returns its events for the history.
-    fn store_result(
-        &mut self,
-        record: usize,
-        event: RecordEvent,
-        outcome: AttemptOutcome,
-        now: Timestamp,
-    ) -> Vec<HistoryEvent> {
+    /// Starts the requests that a result calls for, and queues its lines for the log.
+    fn follow_up(&mut self, event: RecordEvent, outcome: AttemptOutcome, news: &RecordNews) {
         if matches!(event.outcome, RecordOutcome::Unchanged(_) | RecordOutcome::Changed(..)) {
-            self.check_credential(record);
+            self.check_credential(news.record);
         }
-
-        address_notes::saving::note_event(
-            &mut self.state.lock(),
-            &event,
-            &self.settings.records[record],
-            &self.settings,
-            &self.cleaner,
-        );
-        let had_result = self.recorder.records[record].status.state != RecordState::New;
-        let news =
-            self.recorder.note_result(record, &event, &mut self.state.lock(), now, &self.cleaner);
         if !news.changes.is_empty() {
-            self.start_confirmation(record, &event);
+            self.start_confirmation(news.record, &event);
         }
 
-        for line in log_lines(event, outcome, &news, had_result) {
-            self.unreported.push((record, line));
+        for line in log_lines(event, outcome, news) {
+            self.unreported.push((news.record, line));
         }
-        news.into_history_events()
     }
 
     /// Starts to wait until the name servers return a changed record, if it is in public DNS.
@@ -108,39 +67,6 @@ impl Daemon {
                 self.confirmations.start(&self.settings, self.setup.network(), event)
         {
             self.recorder.note_confirmation(&event.account_rrset_key(), result);
-        }
-    }
-
-    /// Stores the outcomes of slow providers.
-    pub(super) fn store_late_results(&mut self, events: Vec<RecordEvent>) -> DaemonEvent {
-        self.round_report_due = true;
-        let now = self.clock.now().wall;
-        self.with_unlisted(|unlisted, context| unlisted.note_late_results(context, &events, now));
-
-        // If a round has skipped a record while its provider was busy, another round follows now.
-        let endings = self.store_results(events, Scheduler::has_been_skipped);
-        for (record, outcome) in &endings {
-            let is_excused = *outcome == AttemptOutcome::NotAgreed
-                && self.recorder.scheduler.has_been_skipped(*record);
-            if !outcome.is_up_to_date() && !is_excused {
-                self.recorder.note_round_failure();
-            }
-        }
-
-        self.start_unlisted_work(now);
-        DaemonEvent::Answered(endings.into_iter().collect())
-    }
-
-    /// Ends the problems of the records that were paused or removed.
-    pub(super) fn end_abandoned_problems(&self, now: Timestamp) {
-        if self.role() != LeaseRole::Writer {
-            return;
-        }
-
-        let ends = problem_ends::after_check(&mut self.state.lock(), &self.settings, now);
-        if !ends.is_empty() {
-            self.publish_events(&ends);
-            self.save_state_if_changed();
         }
     }
 
@@ -160,18 +86,13 @@ impl Daemon {
     }
 }
 
-/// What the log says about the outcome of a record. `had_result` is false in its first round.
-fn log_lines(
-    event: RecordEvent,
-    outcome: AttemptOutcome,
-    news: &RecordNews,
-    had_result: bool,
-) -> Vec<LogEvent> {
+/// What the log says about the outcome of a record.
+fn log_lines(event: RecordEvent, outcome: AttemptOutcome, news: &RecordNews) -> Vec<LogEvent> {
     let as_line = |event: &HistoryEvent| LogEvent::Incident(Box::new(event.clone()));
     let mut lines = Vec::new();
 
     // If the provider already had a new address, the log would otherwise end with the old one.
-    if event.outcome.is_unchanged() && had_result {
+    if event.outcome.is_unchanged() && news.had_result {
         lines.extend(news.changes.iter().map(as_line));
     }
 

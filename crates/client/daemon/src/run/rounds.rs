@@ -1,18 +1,17 @@
-//! Starts a round in a task of its own, and turns its outcome into a report for the scheduler.
+//! Starts a round in a task of its own, and closes the check when its results arrive.
 
-use crate::record_tracker::SavedWrite;
 use crate::run::{Daemon, RoundTask};
-use crate::translate;
+use dynflare_check::ResultArrival;
 use dynflare_core::Timestamp;
 use dynflare_core::pacing::millis;
-use dynflare_core::scheduler::lease::LeaseRole;
-use dynflare_core::scheduler::{AttemptOutcome, CurrentTime, ReadPolicy, RoundCause, RoundReport};
+use dynflare_core::scheduler::{
+    AttemptOutcome, CurrentTime, ReadPolicy, RoundCause, SchedulerAction,
+};
 use dynflare_engine::round::{ManagedRecord, Round, RoundOutcome};
 use dynflare_report::breakers::describe_open_breaker;
-use dynflare_report::history::{CheckResults, note_public_addresses};
+use dynflare_report::event::RecordEvent;
 use dynflare_report::status::RoundStatus;
 use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
 use std::sync::Arc;
 use tokio::task::JoinError;
 use tokio::time::Instant;
@@ -60,14 +59,8 @@ impl Daemon {
         let may_skip_reading =
             policy == ReadPolicy::IfChanged || self.recorder.failures.is_waiting(&key, now.wall);
 
-        // Another process may have written the record in the meantime, or found that it is not up
-        // to date.
-        let tracker = &self.recorder.records[record];
-        let is_known = may_skip_reading
-            && self.recorder.scheduler.incident(record).is_none()
-            && tracker.saved == SavedWrite::of(&self.state.lock(), &key);
-
-        managed.up_to_date_rrset = if is_known { tracker.known_values(&managed) } else { None };
+        let known = || self.recorder.known_values(record, &managed, &self.state.lock());
+        managed.up_to_date_rrset = may_skip_reading.then(known).flatten();
         managed
     }
 
@@ -98,73 +91,48 @@ impl Daemon {
         round
     }
 
-    /// Stores the outcome of the running round, and returns the report for the scheduler.
-    pub(super) fn round_ended(&mut self, result: Result<RoundOutcome, JoinError>) -> RoundReport {
-        let Some(running) = self.running.take() else { return RoundReport::default() };
-        let now = self.clock.now().wall;
+    /// Closes the check of the running round, and returns the next actions.
+    pub(super) fn close_round(
+        &mut self,
+        result: Result<RoundOutcome, JoinError>,
+    ) -> Vec<SchedulerAction> {
+        let Some(running) = self.running.take() else { return Vec::new() };
+        let now = self.clock.now();
         self.round_report_due = true;
-        // A round that panicked reports nothing, which the scheduler handles.
-        let Ok(round) = result else { return RoundReport::default() };
 
-        // The machine may have slept during the round.
-        self.give_sign_of_life_if_due();
-        let mut report = self.store_detections(&round, now);
-        self.with_unlisted(|unlisted, context| unlisted.note_round(context, &round, now));
-        let was_interrupted = running.interrupt.is_set();
-        let mut endings = self.store_results(round.records, |_, _| was_interrupted);
-        self.add_unanswered(&mut endings, &running.records, now);
-        self.forget_deleted_apps(&endings);
-        self.report_stranded_records(&round.detections);
-        self.start_unlisted_work(now);
-
-        let lacks_address = endings.values().any(|outcome| *outcome == AttemptOutcome::NotAgreed);
-        if was_interrupted && lacks_address {
-            // Another round or the shutdown follows immediately.
-            self.round_report_due = false;
-        } else {
-            self.count_round(&running, &endings, now);
-        }
-
-        report.endings = endings.into_iter().collect();
-        report
-    }
-
-    /// Stores the detected addresses, and returns a report that only has those.
-    fn store_detections(&mut self, round: &RoundOutcome, now: Timestamp) -> RoundReport {
-        if self.role() == LeaseRole::Writer {
-            let RoundOutcome { started, detections, records, .. } = round;
-            let check = CheckResults { started: *started, detections, records };
-            let events = note_public_addresses(check, &self.settings, &mut self.state.lock());
-            self.publish_events(&events);
-        }
-
-        self.recorder.lines.note(&round.detections, &self.state.lock());
-
-        let mut report = RoundReport::default();
-        for detection in &round.detections {
-            self.recorder.note_detection(detection, now, &self.cleaner);
-            report.agreed.extend(translate::agreed_opinion(detection));
-        }
+        let Ok(round) = result else {
+            // The round has panicked. The scheduler counts records without a result as failed.
+            let arrival = ResultArrival::EndOfRound { records: &[], was_interrupted: false };
+            return self.close_check(now.wall, &[], Vec::new(), arrival).0;
+        };
 
         for breaker in &round.open_breakers {
             self.log_notice(describe_open_breaker(breaker, &self.cleaner));
         }
-        report
+        self.with_unlisted(|unlisted, context| unlisted.note_round(context, &round, now.wall));
+
+        let was_interrupted = running.interrupt.is_set();
+        let arrival = ResultArrival::EndOfRound { records: &running.records, was_interrupted };
+        let (actions, outcomes) =
+            self.close_check(round.started, &round.detections, round.records, arrival);
+
+        let lacks_address = outcomes.values().any(|outcome| *outcome == AttemptOutcome::NotAgreed);
+        if was_interrupted && lacks_address {
+            // Another round or the shutdown follows immediately.
+            self.round_report_due = false;
+        } else {
+            self.count_round(&running, &outcomes, now.wall);
+        }
+        actions
     }
 
-    /// Adds the records whose provider is so slow that the round has ended without them.
-    fn add_unanswered(
-        &mut self,
-        endings: &mut BTreeMap<usize, AttemptOutcome>,
-        records: &[usize],
-        now: Timestamp,
-    ) {
-        for &record in records {
-            if let Entry::Vacant(ending) = endings.entry(record) {
-                ending.insert(AttemptOutcome::Unanswered);
-                self.recorder.records[record].status.unanswered = Some(now);
-            }
-        }
+    /// Closes the check for the records of a slow provider, and returns the next actions.
+    pub(super) fn close_late_results(&mut self, events: Vec<RecordEvent>) -> Vec<SchedulerAction> {
+        self.round_report_due = true;
+        let now = self.clock.now().wall;
+
+        self.with_unlisted(|unlisted, context| unlisted.note_late_results(context, &events, now));
+        self.close_check(now, &[], events, ResultArrival::Late).0
     }
 
     /// Adds a completed round to the status and the metrics.

@@ -2,14 +2,13 @@
 //! still unknown.
 
 use crate::run::{BackgroundOutcome, Daemon};
+use dynflare_check::{changes, interruptions};
 use dynflare_core::desired::record_policy::CleanupPolicy;
-use dynflare_core::failure::incident::Incident;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_engine::round::{ManagedRecord, RoundMode};
 use dynflare_messages::record::RecordIdentity;
 use dynflare_report::cause::undeleted_values;
 use dynflare_report::event::{LogEvent, RecordEvent, RecordOutcome};
-use dynflare_report::history;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use futures_util::future::OptionFuture;
 
@@ -36,7 +35,7 @@ impl Daemon {
     }
 
     /// Stops waiting for providers that have not responded. Their outcomes are unknown.
-    fn close_late_results(&mut self) {
+    fn stop_late_results(&mut self) {
         if self.late_results.is_closed() {
             return;
         }
@@ -58,7 +57,7 @@ impl Daemon {
         let state = self.guarded_state();
         let round =
             self.setup.round(&self.settings, records, state, RoundMode::Apply).for_shutdown();
-        self.close_late_results();
+        self.stop_late_results();
         self.withdrawing = round.iter().flat_map(|round| round.records.clone()).collect();
         let task = round.map(|round| self.dependencies.actions.withdraw(round));
         self.background.spawn(async move {
@@ -77,7 +76,7 @@ impl Daemon {
                 self.unconfirmed
                     .retain(|record| record.account_rrset_key() != event.account_rrset_key());
             }
-            changes.extend(history::unreported_changes(
+            changes.extend(changes::take_events(
                 &event,
                 &mut self.state.lock(),
                 now,
@@ -94,7 +93,7 @@ impl Daemon {
     /// Reports the records whose state is unknown when the time is up. Returns whether there are
     /// any.
     pub(super) fn report_unfinished(&mut self) -> bool {
-        self.close_late_results();
+        self.stop_late_results();
         let has_open_writes = !self.withdrawing.is_empty() || !self.unconfirmed.is_empty();
         let (withdrawing, mut unconfirmed) =
             (std::mem::take(&mut self.withdrawing), std::mem::take(&mut self.unconfirmed));
@@ -122,16 +121,9 @@ impl Daemon {
         has_open_writes
     }
 
-    /// Notes a failure in the saved state, so that `dynflare status` does not call the record up to
-    /// date after the stop.
     fn note_incident(&self, managed: &ManagedRecord, cause: &str) {
-        let now = self.clock.now().wall;
-        let key = managed.account_rrset_key();
-
-        let incidents = &mut self.state.lock().incidents;
-        if incidents.of(&key).is_none() {
-            incidents.note(&key, Incident::begin(now), cause, now);
-        }
+        let (key, now) = (managed.account_rrset_key(), self.clock.now().wall);
+        interruptions::note_open_write(&key, cause, &mut self.state.lock(), now);
     }
 
     /// Reports a record that may still exist. No one will retry this, so it is also sent as a

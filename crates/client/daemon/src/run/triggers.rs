@@ -57,7 +57,7 @@ impl Daemon {
     fn trigger_status(&mut self, kind: TriggerKind) -> &mut TriggerStatus {
         let new =
             || TriggerStatus { name: kind.to_string(), watching: true, ..TriggerStatus::default() };
-        self.recorder.triggers.entry(kind).or_insert_with(new)
+        self.triggers.entry(kind).or_insert_with(new)
     }
 
     /// Updates the status of the triggers. Reports that a platform answers again.

@@ -9,7 +9,6 @@ use dynflare_report::event::LogEvent;
 use dynflare_report::follow_status::FollowStatus;
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::left_behind;
-use dynflare_report::status::RecordCondition;
 use dynflare_unlisted::follow::FollowNews;
 use dynflare_unlisted::{DueListings, UnlistedContext, UnlistedEvent, UnlistedWorker};
 use itertools::Itertools as _;
@@ -32,14 +31,9 @@ impl Daemon {
     /// Starts the requests for unlisted hostnames that are due after new results.
     pub(super) fn start_unlisted_work(&mut self, now: Timestamp) {
         if self.role() == LeaseRole::Writer {
-            let zones = self.recorder.records.iter().map(|record| {
-                let is_failing = record.status.condition() == RecordCondition::Failing;
-                if is_failing { None } else { record.status.zone.as_deref() }
-            });
-
             let state = &self.guarded_state();
             let context = UnlistedContext { settings: &self.settings, setup: &self.setup, state };
-            self.unlisted.start_due_work(context, &zones.collect_vec(), now);
+            self.unlisted.start_due_work(context, &self.recorder.working_zones(), now);
         }
         self.recorder.daemon.awaits_unlisted = self.unlisted.is_updating();
     }

@@ -22,14 +22,12 @@ pub(super) fn is_idle(saved: &SavedState, current: &SavedState, now: Timestamp) 
     let has_same_rest = || {
         let mut refreshed = with_uplink_times(saved, current);
         refreshed.breakers.clone_from(&current.breakers);
-        refreshed.incidents.clone_from(&current.incidents);
-        refreshed.problems.clone_from(&current.problems);
-        refreshed == *current
+        refreshed.only_differs_in_failures(current)
     };
     age.is_some_and(|age| age < SAVE_INTERVAL)
         && has_same_breakers(saved, current, now)
         && has_same_incidents(saved, current)
-        && saved.problems.has_same_progress(&current.problems)
+        && saved.problems().has_same_progress(current.problems())
         && has_same_rest()
 }
 
@@ -68,7 +66,7 @@ fn has_same_breakers(saved: &SavedState, current: &SavedState, now: Timestamp) -
 /// Whether the same records fail in the same way.
 fn has_same_incidents(saved: &SavedState, current: &SavedState) -> bool {
     let [saved, current] = [saved, current].map(|state| {
-        state.incidents.all().map(|(key, entry)| {
+        state.incidents().all().map(|(key, entry)| {
             // The number of failures only decides when the user is notified.
             let times = (entry.known == SentNotification::Nothing).then_some(entry.times);
             let causes = [&entry.cause, entry.overall_cause()].map(cause_without_details);
@@ -103,7 +101,7 @@ pub fn last_run(directory: &Path, saved: &SavedState, now: Timestamp) -> Option<
 /// The time of the run that saved this state.
 fn saved_run(saved: &SavedState, now: Timestamp) -> Option<Timestamp> {
     let requests = saved.breakers.all().filter_map(|(_, _, breaker)| breaker.asked);
-    let times = requests.chain(saved.incidents.all().map(|(_, incident)| incident.last));
+    let times = requests.chain(saved.incidents().all().map(|(_, incident)| incident.last));
     // While the clock was ahead, later times were saved.
     times.max_by_key(|at| (*at <= now, *at))
 }

@@ -95,12 +95,9 @@ fn remembered() -> SavedState {
         known: incident::SentNotification::Failing,
         ..Incident::begin(Timestamp::from_secs(1_800_000_020))
     };
-    saved_state.incidents.note(
-        &place(),
-        incident,
-        "it was refused",
-        Timestamp::from_secs(1_800_000_080),
-    );
+    #[expect(clippy::disallowed_methods, reason = "the test stands in for the crate `check`")]
+    let incidents = &mut saved_state.health_mut().incidents;
+    incidents.note(&place(), incident, "it was refused", Timestamp::from_secs(1_800_000_080));
     saved_state
         .notices
         .put("everybody can read it".to_owned(), Timestamp::from_secs(1_800_000_000));

@@ -10,6 +10,7 @@ use crate::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_config::{Settings, StrandedRecord};
 use dynflare_core::Timestamp;
 use dynflare_core::address::Prefix;
+use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::SavedState;
 use dynflare_messages::record::RecordIdentity;
 use std::sync::Arc;
@@ -18,13 +19,13 @@ use std::sync::Arc;
 const CAUSE: &str = "the IP address has changed, but the record was not updated, because its app \
                      has stopped";
 
-/// Returns the warnings that the user has not got yet, and stores in the state that they are sent.
-pub fn take_warnings(
+/// The warnings that the user has not got yet, each with its record.
+pub fn new_warnings(
     settings: &Settings,
-    state: &mut SavedState,
+    state: &SavedState,
     detections: &[Arc<DetectionReport>],
     now: Timestamp,
-) -> Vec<HistoryEvent> {
+) -> Vec<(AccountRrSetKey, HistoryEvent)> {
     let mut warnings = Vec::new();
     for records in settings.stranded_records(state).into_values() {
         // IPv4 and IPv6 often change in separate checks, and one warning per hostname is enough.
@@ -39,10 +40,10 @@ pub fn take_warnings(
                 continue;
             }
 
-            state.note_outdated_warning(&record.key, now);
             let hint = Some(advice::for_stranded_records(&records, settings));
             let details = HistoryEventDetails::warning(CAUSE.to_owned(), hint);
-            warnings.push(HistoryEvent::new(now, RecordIdentity::from(&record.key), details));
+            let warning = HistoryEvent::new(now, RecordIdentity::from(&record.key), details);
+            warnings.push((record.key.clone(), warning));
         }
     }
     warnings

@@ -6,11 +6,11 @@ use std::collections::BTreeSet;
 
 /// These records, according to the events so far. The user knows that they are no longer updated.
 #[derive(Default)]
-pub(crate) struct TaskRemovals(BTreeSet<RecordIdentity>);
+pub struct TaskRemovals(BTreeSet<RecordIdentity>);
 
 impl TaskRemovals {
     /// Notes the next event.
-    pub(crate) fn note(&mut self, event: &HistoryEvent) {
+    pub fn note(&mut self, event: &HistoryEvent) {
         if let HistoryEventDetails::Task { records, removed, .. } = &event.details {
             self.0.extend(removed.iter().cloned());
             for record in records {
@@ -22,7 +22,7 @@ impl TaskRemovals {
         }
     }
 
-    pub(crate) fn contains(&self, record: &RecordIdentity) -> bool {
+    pub fn contains(&self, record: &RecordIdentity) -> bool {
         self.0.contains(record)
     }
 }

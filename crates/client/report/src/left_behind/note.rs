@@ -222,7 +222,7 @@ impl LeftBehindNote {
 /// Says that the hostnames of one of these zones should have followed the address, if that is so.
 fn failure(zones: &[(ZoneQuery, ZoneFindings)], state: &SavedState) -> Option<String> {
     zones.iter().filter(|(_, found)| found.count() > 0).find_map(|(zone, _)| {
-        let text = &state.problems.get(&ProblemKey::of_zone(zone))?.text;
+        let text = &state.problems().get(&ProblemKey::of_zone(zone))?.text;
         let cause = text.short_cause.as_ref().unwrap_or(&text.cause);
         Some(format!("Dynflare's update of {} has failed: {cause}", zone.name))
     })

@@ -393,10 +393,9 @@ fn a_difference_is_not_up_to_date_but_no_failure() {
     for (differs, headline) in
         [(true, "1 hostname not up to date · "), (false, "updated with a warning: 1 hostname · ")]
     {
-        let details =
-            RecordDetails { warnings: vec![warning(differs)], ..RecordDetails::default() };
-        let record = status.records[0].clone().with_details(&details);
-        assert_eq!((record.right, record.condition().is_failure()), (!differs, false));
+        let warnings = vec![warning(differs)];
+        let record = RecordStatus { right: !differs, warnings, ..status.records[0].clone() };
+        assert!(!record.condition().is_failure());
         let shown =
             text(&DaemonStatus { records: vec![record], ..status.clone() }, DetailLevel::All);
         assert!(shown.starts_with(headline), "{shown}");

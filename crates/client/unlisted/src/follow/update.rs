@@ -2,9 +2,9 @@
 //! round. That round reads them again, so it notices a record that was changed in the meantime.
 
 use crate::rules::{self, ConfigFacts, Replacement, stays};
-use crate::zone_problems;
 use crate::zone_search::FurtherSearch;
 use crate::zones::{MAX_USED_ZONES, PARALLEL_LISTINGS, RecordZones, TIME_LIMIT, UnlistedContext};
+use dynflare_check::zone_problems;
 use dynflare_config::following::FollowEffect;
 use dynflare_core::Timestamp;
 use dynflare_core::address::{DetectedAddress, Family};

@@ -129,7 +129,7 @@ async fn check_with_accounts(
     }
 
     findings.extend(providers::check_credentials(settings, &events, &permissions, cleaner));
-    findings.extend(last_run::judge(&events, &saved_state.incidents, now, cleaner));
+    findings.extend(last_run::judge(&events, saved_state.incidents(), now, cleaner));
     findings.extend(last_run::judge_outdated(&events, &saved_state));
     findings.extend(last_run::judge_unread(&events, &saved_state));
     findings.extend(last_run::judge_unlisted(&saved_state, cleaner));

@@ -50,7 +50,7 @@ pub fn judge_outdated(events: &[RecordEvent], state: &SavedState) -> Option<Find
         let needs_values =
             matches!(&event.outcome, RecordOutcome::Pending(_, effect) if !effect.added.is_empty());
         let has_worked = state.published(&key).is_some_and(|values| !values.is_empty());
-        needs_values && has_worked && state.incidents.of(&key).is_none()
+        needs_values && has_worked && state.incidents().of(&key).is_none()
     };
     let keys: Vec<_> = events.iter().filter(is_outdated).map(|event| &event.key).collect();
     if keys.is_empty() {
@@ -92,7 +92,7 @@ pub fn judge_unread(events: &[RecordEvent], state: &SavedState) -> Vec<Finding> 
 /// The warnings about zones whose unlisted hostnames could not follow the address.
 pub fn judge_unlisted(state: &SavedState, cleaner: &Cleaner) -> Vec<Finding> {
     let all =
-        state.problems.all().filter_map(|(key, problem)| DaemonProblem::of_saved(key, problem));
+        state.problems().all().filter_map(|(key, problem)| DaemonProblem::of_saved(key, problem));
     let warning = |problem: DaemonProblem| {
         let hint = problem.hint.as_ref().map(|hint| cleaner.clean(hint));
         Finding::warning(FindingSubject::LastRun, cleaner.clean(&problem.sentence()))

@@ -39,8 +39,9 @@ impl SavedFacts {
         let key = record.account_rrset_key();
         let values = state.last_known_values(&key).unwrap_or_default();
 
-        let incident = state.incidents.of(&key).filter(|incident| !incident.is_repaired);
-        let mut problems = state.problems.of_record(&key).filter_map(|key| state.problems.get(key));
+        let incident = state.incidents().of(&key).filter(|incident| !incident.is_repaired);
+        let mut problems =
+            state.problems().of_record(&key).filter_map(|key| state.problems().get(key));
         let problem = problems.find(|one| incident.is_some() || one.stage != ProblemStage::Brief);
         let cause = problem.map(|problem| &problem.text.cause).or(incident.map(|one| &one.cause));
 
@@ -62,7 +63,7 @@ impl SavedFacts {
         let mut addresses: Vec<_> = own.flat_map(|hostname| &hostname.addresses).copied().collect();
         addresses.retain(|address| Some(Family::of(*address)) == key.rtype.family());
 
-        let mut problems = state.problems.all();
+        let mut problems = state.problems().all();
         let problem = problems.find(|(problem_key, problem)| {
             matches!(problem_key, ProblemKey::UnlistedZone { .. })
                 && problem.hostnames.contains(key.name.as_str())

@@ -1,16 +1,15 @@
 //! Adds a finished task to the history, and its results to the status of the last run.
 
 use crate::transaction::Transaction;
-use dynflare_config::Settings;
+use dynflare_check::{CheckFacts, Closer, Recorder, close_check};
 use dynflare_core::Timestamp;
-use dynflare_core::saved_state::SavedState;
-use dynflare_daemon::evaluate_single_run;
+use dynflare_core::pacing::MonotonicTime;
+use dynflare_core::scheduler::CurrentTime;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_notify::losses::MessageLosses;
-use dynflare_report::history::{CheckResults, History, note_public_addresses};
-use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, ProblemEnd};
-use dynflare_report::problem_ends;
+use dynflare_report::history::History;
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_round_setup::{self as round_setup, RoundSetup};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
@@ -28,13 +27,7 @@ impl Transaction<'_> {
         let now = dynflare_engine::now();
         let cleaner = self.settings.cleaner();
 
-        let mut events = self.note_connection_and_ends(now);
-        if !self.events.is_empty() {
-            let mut state = self.state.lock().clone();
-            events.extend(changes_among(self.evaluate_like_a_check(&mut state, now, &cleaner)));
-            self.save_status_details(state, now);
-            events.extend(problem_ends::take_events(&mut self.state.lock(), now));
-        }
+        let mut events = self.close_check(&cleaner, now);
 
         for change in &self.dns_changes {
             if self.edit.gives_up(&change.place.key) {
@@ -63,25 +56,24 @@ impl Transaction<'_> {
         }
     }
 
-    /// The events for new public addresses, and for the problems that the task has ended.
-    fn note_connection_and_ends(&self, now: Timestamp) -> Vec<HistoryEvent> {
-        // A daemon that has loaded the new configuration may have written them already.
-        self.state.refresh();
-        let mut state = self.state.lock();
+    /// Returns the events for new public addresses, changed records and solved problems.
+    fn close_check(&mut self, cleaner: &Cleaner, now: Timestamp) -> Vec<HistoryEvent> {
+        let settings = &*self.settings;
+        let network = round_setup::network(settings);
+        let setup = RoundSetup::with_adapters(network, settings, &self.edit.draft.adapters);
 
         let all = self.events.iter().flat_map(|event| &event.detections);
-        let detections = all.unique_by(|report| Arc::as_ptr(report)).cloned().collect_vec();
-        let check =
-            CheckResults { started: self.started, detections: &detections, records: &self.events };
+        let detections = &all.unique_by(|report| Arc::as_ptr(report)).cloned().collect_vec();
+        let now = CurrentTime { at: MonotonicTime::START, wall: now };
+        let (started, records) = (self.started, &mut self.events[..]);
+        let facts = CheckFacts { settings, cleaner, started, now, detections, records };
 
-        let mut events = note_public_addresses(check, &self.settings, &mut state);
-        events.extend(problem_ends::after_task(
-            &mut state,
-            &self.settings,
-            &self.edit.removed,
-            now,
-        ));
-        events
+        // A daemon that has loaded the new configuration may have written some of them already.
+        self.state.refresh();
+        let mut state = self.state.lock();
+        let mut recorder = Recorder::new(settings, &setup, &state, now, dynflare_engine::seed());
+        let by = Closer::Task { removed: &self.edit.removed };
+        close_check(&mut recorder, &mut state, facts, by).history
     }
 
     /// One event for each name, because the summary only lists the first ones.
@@ -113,62 +105,4 @@ impl Transaction<'_> {
             .map(|(name, records)| event(&edit.summary.for_names(name), records))
             .collect()
     }
-
-    /// The history that a regular check would write for these results. `state` is a copy, and gets
-    /// what the check would save.
-    fn evaluate_like_a_check(
-        &self,
-        state: &mut SavedState,
-        now: Timestamp,
-        cleaner: &Cleaner,
-    ) -> Vec<HistoryEvent> {
-        let mut settings = Settings::clone(&self.settings);
-        settings.records.retain(|record| self.edit.is_updated(&record.account_rrset_key()));
-        let network = round_setup::network(&settings);
-        let setup = RoundSetup::with_adapters(network, &settings, &self.edit.draft.adapters);
-
-        evaluate_single_run(&settings, &setup, &self.events, state, now, cleaner).events
-    }
-
-    /// Saves only what `dynflare status` shows, such as warnings.
-    ///
-    /// A task sends no notifications. It therefore leaves changes, recoveries and the news about
-    /// DNS for the next check to report.
-    fn save_status_details(&self, mut evaluated: SavedState, now: Timestamp) {
-        let current = self.state.lock().clone();
-        for result in &self.events {
-            let key = result.account_rrset_key();
-            let mut dns = evaluated.dns_state(&key);
-            dns.restore_news(&current.dns_state(&key));
-            evaluated.note_dns_state(&key, dns);
-
-            let mut state = self.state.lock();
-            if evaluated.incidents.of(&key).is_none() {
-                state.incidents.note_repaired(&key, now);
-                state.problems.note_outdated(&key, false, result.outcome.is_changed());
-            }
-
-            let is_over =
-                |problem: &_| evaluated.problems.of_record(&key).all(|one| one != problem);
-            state.problems.leave(&key, is_over, ProblemEnd::Resolved, now);
-        }
-
-        self.state.lock().merge_details(&current, &evaluated);
-    }
-}
-
-/// The events about changed values and options, without the answers of the sources.
-///
-/// The next check writes the changes again in this form, and the history then shows each of them
-/// once.
-fn changes_among(events: Vec<HistoryEvent>) -> Vec<HistoryEvent> {
-    let mut changes = Vec::new();
-    for event in events {
-        if let HistoryEventDetails::Changed { .. } | HistoryEventDetails::Options { .. } =
-            event.details
-        {
-            changes.push(HistoryEvent { ballots: Vec::new(), ..event });
-        }
-    }
-    changes
 }

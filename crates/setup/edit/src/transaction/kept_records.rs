@@ -76,7 +76,7 @@ impl Transaction<'_> {
 
         // For example, the user has repaired a token at the provider, and pasted the same one again.
         let was_failing = |event: &RecordEvent| {
-            self.state_before.incidents.of(&event.account_rrset_key()).is_some()
+            self.state_before.incidents().of(&event.account_rrset_key()).is_some()
         };
         let has_repair = !self.changes_files && self.events.iter().any(was_failing);
 

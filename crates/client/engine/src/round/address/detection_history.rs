@@ -41,7 +41,7 @@ impl DetectionHistory {
         let mut history = Self {
             routes: state.routes().clone(),
             wide_votes: state.wide_votes().clone(),
-            has_failing_record: state.incidents.all().next().is_some(),
+            has_failing_record: state.incidents().all().next().is_some(),
             has_published: state
                 .entries()
                 .any(|(key, entry)| key.key.rtype.is_address() && !entry.published.is_empty()),

@@ -57,6 +57,7 @@ mod tests {
     }
 
     #[test]
+    #[expect(clippy::disallowed_methods, reason = "the test stands in for the crate `check`")]
     fn after_a_failed_first_run_the_panel_is_asked_first_but_does_not_decide_alone() {
         let mut state = SavedState::default();
         assert_eq!(widening(&state), Widening::AtOnce);
@@ -65,7 +66,7 @@ mod tests {
         let key = RrSetKey { name, rtype: RecordType::A };
         let record = AccountRrSetKey { account: "home".into(), key };
         let incident = Incident::begin(Timestamp::from_secs(1_000));
-        state.incidents.note(
+        state.health_mut().incidents.note(
             &record,
             incident,
             "no IP lookup service has answered",

@@ -48,6 +48,6 @@ fn may_be_cause(record: RoundRecord, event: &RecordEvent, has_ipv4_failed: Optio
     let mut ipv4 = event.account_rrset_key();
     ipv4.key.rtype = RecordType::A;
     let state = record.state();
-    let is_failing = has_ipv4_failed.unwrap_or_else(|| state.incidents.of(&ipv4).is_some());
+    let is_failing = has_ipv4_failed.unwrap_or_else(|| state.incidents().of(&ipv4).is_some());
     !is_failing && state.published(&ipv4).is_some_and(|values| !values.is_empty())
 }

@@ -43,12 +43,17 @@ fn home() -> AccountRrSetKey {
     }
 }
 
+#[expect(clippy::disallowed_methods, reason = "the test stands in for the crate `check`")]
+fn incidents(state: &mut SavedState) -> &mut Incidents {
+    &mut state.health_mut().incidents
+}
+
 /// Notes a failure. The user is notified of the third one.
 fn fail(state: &mut SavedState, cause: &str, now: Timestamp) {
-    let times = state.incidents.of(&home()).map_or(1, |entry| entry.times + 1);
+    let times = state.incidents().of(&home()).map_or(1, |entry| entry.times + 1);
     let known = if times < 3 { SentNotification::Nothing } else { SentNotification::Failing };
     let incident = Incident { times, known, needs_user: true, ..Incident::begin(START) };
-    state.incidents.note(&home(), incident, cause, now);
+    incidents(state).note(&home(), incident, cause, now);
 }
 
 #[test]
@@ -75,7 +80,7 @@ fn another_cause_and_a_recovery_are_saved_at_once() {
     let minutes = saved_minutes(|state, now| match now.since(START) / 60 {
         0..30 => fail(state, "the API is unavailable", now),
         30..45 => fail(state, "the token was rejected", now),
-        _ => state.incidents.end(&home()),
+        _ => incidents(state).end(&home()),
     });
     assert_eq!(minutes, [0, 5, 10, 30, 45, 105]);
 }
@@ -88,8 +93,8 @@ fn a_failing_record_that_loses_its_address_is_saved_at_once() {
             _ => FailureImpact::WrongAddress { since: START.plus(30 * 60), or_earlier: true },
         };
         fail(state, "the token was rejected", now);
-        let entry = state.incidents.of(&home()).cloned().expect("the record fails");
-        state.incidents.put(home(), IncidentEntry { impact: Some(impact), ..entry });
+        let entry = state.incidents().of(&home()).cloned().expect("the record fails");
+        incidents(state).put(home(), IncidentEntry { impact: Some(impact), ..entry });
     });
     assert_eq!(minutes, [0, 5, 10, 30, 90]);
 }

@@ -54,6 +54,16 @@ impl RecordTracker {
         let details = if ends_notified_failure { None } else { details };
         Some(HistoryEvent::new(now, self.status.record.clone(), details?))
     }
+
+    /// Saves the state after this event, and leaves its news to the next check.
+    pub(crate) fn note_dns_without_news(&mut self, event: &RecordEvent, state: &mut SavedState) {
+        let key = event.account_rrset_key();
+        if let Some(mut dns) = event.dns.state().cloned() {
+            dns.restore_news(&state.dns_state(&key));
+            state.note_dns_state(&key, dns);
+        }
+        self.dns = state.dns_state(&key);
+    }
 }
 
 /// Whether the name servers have caught up since the last change, or cannot show the record.

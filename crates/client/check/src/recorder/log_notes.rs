@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 impl Recorder {
     /// The result of the first complete check, only once. `None` if the log has a change or a
     /// problem for each record anyway.
-    pub(crate) fn take_first_result(&mut self, status: &DaemonStatus) -> Option<String> {
+    pub fn take_first_result(&mut self, status: &DaemonStatus) -> Option<String> {
         if self.has_logged_first_check || status.round.is_none() {
             return None;
         }
@@ -30,11 +30,7 @@ impl Recorder {
 
     /// The ends of the logged problems, each only once. Records with the same end share a text.
     /// `incidents` are logged at the same time.
-    pub(crate) fn take_problem_ends(
-        &mut self,
-        incidents: &[HistoryEvent],
-        now: Timestamp,
-    ) -> Vec<String> {
+    pub fn take_problem_ends(&mut self, incidents: &[HistoryEvent], now: Timestamp) -> Vec<String> {
         let notified: BTreeSet<_> = incidents.iter().flat_map(HistoryEvent::records).collect();
 
         let mut ends = Vec::new();

@@ -5,6 +5,7 @@
 //! address returns, the record needs no change, so nothing else would tell the user.
 
 use crate::record_tracker::{RecordTracker, has_notified_incident};
+use crate::saved_health::health;
 use dynflare_core::Timestamp;
 use dynflare_core::saved_state::SavedState;
 use dynflare_messages::clean::Cleaner;
@@ -29,7 +30,7 @@ impl RecordTracker {
         let key = event.account_rrset_key();
         if ends_loss(event, self.is_harmless_failure(event, state)) {
             let since = state.outdated_warning_time(&key)?;
-            state.forget_outdated_warning(&key);
+            health(state).forget_outdated_warning(&key);
 
             let has_address = event.outcome.is_unchanged() || event.outcome.is_changed();
             // A notified failure has its own recovery.
@@ -43,7 +44,7 @@ impl RecordTracker {
         let RecordOutcome::LeftOver(family, ..) = event.outcome else { return None };
         let is_outdated = self.status.condition() == RecordCondition::Outdated;
         let since = state.left_over_since(&key).unwrap_or(now);
-        if !is_outdated || !state.note_outdated_warning(&key, since) {
+        if !is_outdated || !health(state).note_outdated_warning(&key, since) {
             return None;
         }
 

@@ -4,37 +4,20 @@
 //! Only the vote of the IP lookup services says what the connection has. A fixed address, a
 //! record's own source, the network for `host_id` and a held address get no event.
 
-use crate::detection::DetectionReport;
-use crate::event::RecordEvent;
-use crate::history_event::{HistoryEvent, HistoryEventDetails};
-use dynflare_config::{RecordSettings, Settings};
-use dynflare_core::Timestamp;
+use crate::facts::CheckFacts;
+use dynflare_config::RecordSettings;
 use dynflare_core::quorum::AddressPart;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::{PublicAddress, SavedState};
+use dynflare_report::detection::DetectionReport;
+use dynflare_report::event::RecordEvent;
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use std::net::IpAddr;
-use std::sync::Arc;
 
-/// What an update check has found.
-#[derive(Clone, Copy)]
-pub struct CheckResults<'a> {
-    /// When it began.
-    pub started: Timestamp,
-    /// Its votes.
-    pub detections: &'a [Arc<DetectionReport>],
-    /// The outcomes of the records, as far as they have arrived.
-    pub records: &'a [RecordEvent],
-}
-
-/// Saves the public addresses of a check, and returns an event for each new one. `state` must only
-/// be saved after them.
-pub fn note_public_addresses(
-    check: CheckResults<'_>,
-    settings: &Settings,
-    state: &mut SavedState,
-) -> Vec<HistoryEvent> {
+/// Saves the public addresses of a check, and returns an event for each new one.
+pub(crate) fn note(check: &CheckFacts<'_>, state: &mut SavedState) -> Vec<HistoryEvent> {
     let votes = check.detections.iter().filter(|report| is_of_connection(report));
-    votes.filter_map(|report| note_address(report, check, settings, state)).collect()
+    votes.filter_map(|report| note_address(report, check, state)).collect()
 }
 
 fn is_of_connection(report: &DetectionReport) -> bool {
@@ -46,10 +29,10 @@ fn is_of_connection(report: &DetectionReport) -> bool {
 
 fn note_address(
     report: &DetectionReport,
-    check: CheckResults<'_>,
-    settings: &Settings,
+    check: &CheckFacts<'_>,
     state: &mut SavedState,
 ) -> Option<HistoryEvent> {
+    let settings = check.settings;
     let agreed = report.address()?;
     let needs_address = |record: &&RecordSettings| {
         record.source.is_none()

@@ -5,24 +5,25 @@
 //! its problem would last forever. It gets an event with the reason instead, which is not sent to
 //! the notification targets.
 
-use crate::address_notes::may_have_other_job;
-use crate::history_event::{HistoryEvent, HistoryEventDetails, ProblemEnd};
+use crate::saved_health::health;
 use dynflare_config::{Origin, RecordSettings, Settings};
 use dynflare_core::Timestamp;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::{OpenReport, SavedState};
 use dynflare_messages::record::RecordIdentity;
+use dynflare_report::address_notes::may_have_other_job;
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, ProblemEnd};
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU64;
 
 /// Removes the problems that are over from the state, and returns their events. The state must only
 /// be saved after them.
 pub fn take_events(state: &mut SavedState, now: Timestamp) -> Vec<HistoryEvent> {
-    state.problems.take_ended(now).into_iter().map(HistoryEvent::of_problem).collect()
+    health(state).problems.take_ended(now).into_iter().map(HistoryEvent::of_problem).collect()
 }
 
 /// Ends the problems of the records that this job has paused, or no longer has.
-pub fn after_check(
+pub fn of_unchecked_records(
     state: &mut SavedState,
     settings: &Settings,
     now: Timestamp,
@@ -59,7 +60,7 @@ pub fn after_check(
 }
 
 /// Ends the problems of the records that a task has paused or removed.
-pub fn after_task(
+pub(crate) fn after_task(
     state: &mut SavedState,
     settings: &Settings,
     removed: &BTreeSet<AccountRrSetKey>,
@@ -92,6 +93,7 @@ fn find_ends(
     ends
 }
 
+#[expect(clippy::disallowed_methods, reason = "this crate owns the failures")]
 fn take_problems(
     state: &mut SavedState,
     ends: Vec<(AccountRrSetKey, ProblemEnd)>,
@@ -99,7 +101,7 @@ fn take_problems(
 ) -> Vec<HistoryEvent> {
     let mut events = Vec::new();
     for (key, reason) in ends {
-        state.problems.leave(&key, |_| true, reason, now);
+        health(state).problems.leave(&key, |_| true, reason, now);
         for OpenReport { since, outdated_seconds } in state.take_open_reports(&key, now) {
             let details = HistoryEventDetails::Ended { since, reason };
             let event = HistoryEvent::new(now, RecordIdentity::from(&key), details);

@@ -4,6 +4,7 @@
 //! date. The zone then has a problem with that cause, until a listing shows that none of these sites
 //! has an old address. It does not affect health checks or exit codes.
 
+use crate::saved_health::health;
 use dynflare_config::Settings;
 use dynflare_core::Timestamp;
 use dynflare_core::failure::problem::{ProblemEnd, ProblemKey};
@@ -18,7 +19,7 @@ use std::collections::BTreeSet;
 const MIN_DURATION: u64 = 60;
 
 /// Notes that these hostnames could not be updated. There are none if the zone could not be listed.
-pub(crate) fn note_failure(
+pub fn note_failure(
     state: &mut SavedState,
     zone: &ZoneQuery,
     (fault, hostnames): (&Fault, &BTreeSet<String>),
@@ -41,48 +42,49 @@ pub(crate) fn note_failure(
     let text = (&explanation.cleaned(&cleaner)).into();
 
     let key = ProblemKey::of_zone(zone);
-    let age = state.problems.note_failure(&key, text, hostnames.iter().map(String::as_str), now);
+    let age =
+        health(state).problems.note_failure(&key, text, hostnames.iter().map(String::as_str), now);
     let has_lasted =
         age.checks >= settings.general.failing_after.value && age.seconds >= MIN_DURATION;
     if !is_temporary || has_lasted {
-        state.problems.note_reported(&key);
+        health(state).problems.note_reported(&key);
     }
 }
 
 /// Notes which hostnames of a zone still have an old address, according to a listing.
-pub(crate) fn note_listing(
+pub fn note_listing(
     state: &mut SavedState,
     zone: &ZoneQuery,
     outdated: &BTreeSet<String>,
     now: Timestamp,
 ) {
     let key = ProblemKey::of_zone(zone);
-    let Some(problem) = state.problems.get(&key) else { return };
+    let Some(problem) = state.problems().get(&key) else { return };
 
     // Other hostnames may stay behind for their own reasons.
     let has_failed =
         |name: &&String| problem.hostnames.is_empty() || problem.hostnames.contains(*name);
     let left: Vec<&str> = outdated.iter().filter(has_failed).map(String::as_str).collect();
     if left.is_empty() {
-        return state.problems.end(&key, ProblemEnd::Resolved, now);
+        return health(state).problems.end(&key, ProblemEnd::Resolved, now);
     }
 
     let text = problem.text.clone();
-    state.problems.note_failure(&key, text, left, now);
-    state.problems.note_reported(&key);
+    health(state).problems.note_failure(&key, text, left, now);
+    health(state).problems.note_reported(&key);
 }
 
 /// The hostnames of a zone that could not follow so far.
-pub(crate) fn failed_hostnames(state: &SavedState, zone: &ZoneQuery) -> BTreeSet<String> {
-    let problem = state.problems.get(&ProblemKey::of_zone(zone));
+pub fn failed_hostnames(state: &SavedState, zone: &ZoneQuery) -> BTreeSet<String> {
+    let problem = state.problems().get(&ProblemKey::of_zone(zone));
     problem.map_or_default(|problem| problem.hostnames.clone())
 }
 
 /// The zones with a problem, or with hostnames that were left behind.
-pub(crate) fn zones_with_outdated_hostnames(state: &SavedState) -> BTreeSet<ZoneQuery> {
+pub fn zones_with_outdated_hostnames(state: &SavedState) -> BTreeSet<ZoneQuery> {
     let mut zones: BTreeSet<_> =
         state.unlisted().findings().map(|(zone, _)| zone.clone()).collect();
-    for (key, _) in state.problems.all() {
+    for (key, _) in state.problems().all() {
         if let ProblemKey::UnlistedZone { account, zone } = key {
             zones.insert(ZoneQuery::new(account, zone));
         }
@@ -96,7 +98,7 @@ pub(crate) fn end_obsolete(state: &mut SavedState, settings: &Settings, now: Tim
     let is_on = settings.general.update_unlisted.value || state.unlisted().following().is_on();
 
     let mut ends = Vec::new();
-    for (key, problem) in state.problems.all() {
+    for (key, problem) in state.problems().all() {
         if !matches!(key, ProblemKey::UnlistedZone { .. }) || problem.end.is_some() {
             continue;
         }
@@ -108,6 +110,6 @@ pub(crate) fn end_obsolete(state: &mut SavedState, settings: &Settings, now: Tim
     }
 
     for (key, reason) in ends {
-        state.problems.end(&key, reason, now);
+        health(state).problems.end(&key, reason, now);
     }
 }

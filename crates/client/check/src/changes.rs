@@ -1,23 +1,32 @@
 //! Creates the events for changed records, including the changes of runs that were killed before
 //! they could save them in the history.
 
-use crate::event::RecordEvent;
-use crate::history_event::{HistoryEvent, HistoryEventDetails};
-use crate::words::clean_all;
 use dynflare_core::Timestamp;
 use dynflare_core::saved_state::{PastChange, SavedState};
 use dynflare_messages::clean::Cleaner;
+use dynflare_report::event::RecordEvent;
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
+use dynflare_report::words::clean_all;
 
 /// The changes of a record that the history does not contain yet, oldest first. `event` is the
 /// outcome of the last round, which ended at `now`. The changes then count as reported, so `state`
 /// must only be saved after them.
-pub fn unreported_changes(
+pub fn take_events(
     event: &RecordEvent,
     state: &mut SavedState,
     now: Timestamp,
     cleaner: &Cleaner,
 ) -> Vec<HistoryEvent> {
-    let mut changes = state.take_unreported_changes(&event.account_rrset_key());
+    events_for(state.take_unreported_changes(&event.account_rrset_key()), event, now, cleaner)
+}
+
+/// The events for these saved changes, and for the outcome of the last round.
+pub(crate) fn events_for(
+    mut changes: Vec<PastChange>,
+    event: &RecordEvent,
+    now: Timestamp,
+    cleaner: &Cleaner,
+) -> Vec<HistoryEvent> {
     let mut current = HistoryEvent::of_change(event, now, cleaner);
     if event.outcome.is_changed()
         && let (Some(change), Some(current)) = (changes.pop(), &mut current)

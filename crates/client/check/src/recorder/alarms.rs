@@ -3,6 +3,7 @@
 
 use crate::recorder::Recorder;
 use crate::recorder::problems::note_report;
+use crate::saved_health::health;
 use dynflare_core::Timestamp;
 use dynflare_core::failure::incident::{Incident, IncidentEntry, Incidents, SentNotification};
 use dynflare_core::failure::problem::ProblemKey;
@@ -14,18 +15,19 @@ use dynflare_report::status::{RecordState, record_impacts};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What the results of a round mean for the user.
-pub(crate) struct IncidentNews {
+#[derive(Default)]
+pub struct IncidentNews {
     /// The incidents that start or end according to the scheduler.
-    pub(crate) events: Vec<HistoryEvent>,
+    pub events: Vec<HistoryEvent>,
     /// The further alarms. Only the saved state keeps them from being repeated.
-    pub(crate) outdated_alarms: Vec<HistoryEvent>,
+    pub outdated_alarms: Vec<HistoryEvent>,
     /// The problems that are over, and the ends of those incidents whose recovery is reported as a
     /// warning. They are only for the history, and precede the events there.
-    pub(crate) ends: Vec<HistoryEvent>,
+    pub ends: Vec<HistoryEvent>,
 }
 
 /// The notifications among the scheduler's actions.
-pub(crate) fn notifications(actions: &[SchedulerAction]) -> Vec<&IncidentNotification> {
+fn notifications(actions: &[SchedulerAction]) -> Vec<&IncidentNotification> {
     let mut notifications = Vec::new();
     for action in actions {
         if let SchedulerAction::Tell(notification) = action {
@@ -37,15 +39,16 @@ pub(crate) fn notifications(actions: &[SchedulerAction]) -> Vec<&IncidentNotific
 
 impl Recorder {
     /// Updates the saved incidents and problems, so that a later process knows which records have
-    /// failed, and returns the events for these notifications of the scheduler.
-    pub(crate) fn note_incidents(
+    /// failed, and returns the events for the notifications among these actions.
+    pub fn note_incidents(
         &mut self,
-        notifications: &[&IncidentNotification],
+        actions: &[SchedulerAction],
         state: &mut SavedState,
         now: CurrentTime,
     ) -> IncidentNews {
+        let notifications = &notifications(actions);
         let ended_problems = self.settle_problems(state, now.wall);
-        let further = self.save_incidents(notifications, &mut state.incidents, now.wall);
+        let further = self.save_incidents(notifications, &mut health(state).incidents, now.wall);
 
         let event = |notification| self.incident_event(notification, now);
         let further_event =
@@ -85,7 +88,7 @@ impl Recorder {
 
         for (record, index) in &self.positions {
             let Some(alarm) = alarms.remove(index) else { continue };
-            let problem = state.problems.of_record(record).next().cloned();
+            let problem = state.problems().of_record(record).next().cloned();
 
             let is_new_record = !self.records[*index].status.has_values();
             if is_new_record
@@ -248,8 +251,8 @@ fn was_reported_with(record: &AccountRrSetKey, problem: &ProblemKey, state: &Sav
     };
 
     needs_user
-        && state.problems.of_record(record).next() == Some(problem)
-        && state.incidents.of(record).is_some_and(has_asked_user)
+        && state.problems().of_record(record).next() == Some(problem)
+        && state.incidents().of(record).is_some_and(has_asked_user)
 }
 
 /// The index of the record, if a notification says that its updates fail.

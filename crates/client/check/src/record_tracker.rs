@@ -12,6 +12,7 @@ mod outdated;
 pub(crate) mod tests;
 mod warnings;
 
+use crate::status::record_status;
 use crate::translate;
 use dynflare_config::RecordSettings;
 use dynflare_core::Timestamp;
@@ -294,7 +295,6 @@ impl RecordTracker {
         self.note_impact(event, state, now);
 
         let mut news = warnings::note_warnings(event, state, now, cleaner);
-        self.note_left_name(event, state, cleaner);
         let keeps_source = has_values_of_earlier_source(event, state);
 
         let details = state.details_mut(&record_key);
@@ -354,7 +354,7 @@ impl RecordTracker {
         let known_values =
             if event.is_address() { state.last_known_values(&key) } else { state.published(&key) };
 
-        self.impact.resume(state.incidents.of(&key));
+        self.impact.resume(state.incidents().of(&key));
         self.impact.note(impact::verdict(event, known_values), now);
         self.outdated_seconds = self.impact.outdated_seconds(now);
         if !self.status.condition().is_failure() {
@@ -374,7 +374,7 @@ impl RecordTracker {
             return;
         }
 
-        let incident = state.incidents.of(key).filter(|incident| !incident.is_repaired);
+        let incident = state.incidents().of(key).filter(|incident| !incident.is_repaired);
         let starts = incident.map(|incident| incident.since).into_iter();
         self.status.since =
             starts.chain(state.outdated_warning_time(key)).fold(self.status.since, Timestamp::min);
@@ -405,7 +405,12 @@ impl RecordTracker {
     }
 
     /// Saves why the record is left alone, if it is.
-    fn note_left_name(&mut self, event: &RecordEvent, state: &mut SavedState, cleaner: &Cleaner) {
+    pub(super) fn note_left_name(
+        &mut self,
+        event: &RecordEvent,
+        state: &mut SavedState,
+        cleaner: &Cleaner,
+    ) {
         let left = match &event.outcome {
             RecordOutcome::LeftAlone(left) => Some(left),
             _ => None,
@@ -427,12 +432,7 @@ impl RecordTracker {
 
     /// The status with its details, and with what the name servers have returned.
     pub(super) fn complete_status(&self) -> RecordStatus {
-        let mut status = self.status.clone().with_details(&self.details).with_dns(&self.dns);
-        if status.is_address() && status.condition() == RecordCondition::Failing {
-            status.impact = Some(self.impact.impact());
-            status.outdated_since = self.impact.outdated_since();
-        }
-        status
+        record_status(self.status.clone(), &self.details, &self.dns, Some(&self.impact))
     }
 
     /// When a failure of this record makes the daemon unhealthy, if that is sooner than for any
@@ -475,7 +475,7 @@ impl RecordTracker {
         let was_read = state.details(&key).is_some_and(|details| details.values.is_some());
         let has_write_failed = was_read || event.provider.is_write_only();
 
-        let incident = state.incidents.of(&key).filter(|_| has_ended);
+        let incident = state.incidents().of(&key).filter(|_| has_ended);
         self.status.ended_failure = incident.map(|incident| EndedFailure {
             cause: incident.overall_cause().to_owned(),
             has_same_values: !changes.iter().any(|change| change.details.is_changed()),
@@ -531,5 +531,5 @@ fn has_values_of_earlier_source(event: &RecordEvent, state: &SavedState) -> bool
 
 /// Whether the record has an incident of which the user was notified.
 pub(super) fn has_notified_incident(state: &SavedState, key: &AccountRrSetKey) -> bool {
-    state.incidents.of(key).is_some_and(|entry| entry.known != SentNotification::Nothing)
+    state.incidents().of(key).is_some_and(|entry| entry.known != SentNotification::Nothing)
 }

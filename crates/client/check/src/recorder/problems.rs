@@ -1,6 +1,8 @@
 //! Saves the problems that each result shows, and decides which of them the history gets.
 
+use crate::problem_ends;
 use crate::recorder::Recorder;
+use crate::saved_health::health;
 use dynflare_core::Timestamp;
 use dynflare_core::address::Family;
 use dynflare_core::failure::incident::SentNotification;
@@ -12,7 +14,6 @@ use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::Explanation;
 use dynflare_report::event::RecordEvent;
 use dynflare_report::history_event::HistoryEvent;
-use dynflare_report::problem_ends;
 use dynflare_report::result_causes::{ResultCause, ResultCauses};
 use dynflare_report::status::{ProblemStatus, RecordCondition};
 
@@ -30,11 +31,11 @@ impl EarlierFailure {
         state: &SavedState,
         now: Timestamp,
     ) -> Option<Self> {
-        if state.problems.of_record(record).next().is_some() {
+        if state.problems().of_record(record).next().is_some() {
             return None;
         }
 
-        match state.incidents.of(record) {
+        match state.incidents().of(record) {
             Some(incident) if incident.is_repaired => None,
             Some(incident) if incident.known != SentNotification::Nothing => Some(Self {
                 since: incident.since,
@@ -61,7 +62,7 @@ impl Recorder {
 
         let is_outdated = self.records[index].impact.is_certainly_outdated();
         let was_updated = event.outcome.is_changed();
-        state.problems.note_outdated(&record, is_outdated, was_updated);
+        health(state).problems.note_outdated(&record, is_outdated, was_updated);
         leave_ended_problems(event, &causes, state, now);
 
         self.note_dns_problem(index, &record, state, now);
@@ -71,13 +72,35 @@ impl Recorder {
         if let (Some(own), Some(attempt)) = (&causes.own, self.records[index].last_attempt) {
             self.join(&record, own, attempt, state, now);
             if let Some(EarlierFailure { since, outdated_seconds }) = earlier {
-                state.problems.note_earlier_start(&own.key, since, outdated_seconds);
-                state.problems.note_reported(&own.key);
+                health(state).problems.note_earlier_start(&own.key, since, outdated_seconds);
+                health(state).problems.note_reported(&own.key);
             }
         }
 
-        state.problems.note_outdated(&record, is_outdated, was_updated);
+        health(state).problems.note_outdated(&record, is_outdated, was_updated);
         self.records[index].after_outage = causes.after_outage;
+    }
+
+    /// Lets a record leave the problems that a task's result has ended. It joins none, because the
+    /// checks that count towards an alarm decide that.
+    pub(super) fn leave_solved_problems(
+        &self,
+        event: &RecordEvent,
+        is_repaired: bool,
+        state: &mut SavedState,
+        now: Timestamp,
+        cleaner: &Cleaner,
+    ) {
+        let record = event.account_rrset_key();
+        if is_repaired {
+            health(state).incidents.note_repaired(&record, now);
+            health(state).problems.note_outdated(&record, false, event.outcome.is_changed());
+        }
+
+        leave_ended_problems(event, &ResultCauses::of(event, &self.lines, cleaner), state, now);
+        if self.records[self.positions[&record]].dns_error_since().is_none() {
+            leave_dns_problem(&record, state, now);
+        }
     }
 
     /// An error in DNS is reported at once, unless the record's update fails anyway.
@@ -90,20 +113,20 @@ impl Recorder {
     ) {
         let key = ProblemKey::WrongDns;
         let Some(since) = self.records[index].dns_error_since() else {
-            return state.problems.leave(record, |one| *one == key, ProblemEnd::Resolved, now);
+            return leave_dns_problem(record, state, now);
         };
 
         let status = self.records[index].complete_status();
         if status.condition() != RecordCondition::WrongInDns {
             return;
         }
-        let is_new = state.problems.of_record(record).all(|one| *one != key);
+        let is_new = state.problems().of_record(record).all(|one| *one != key);
         let explanation = status.explain_problems().next().unwrap_or_default();
 
         self.join_saved(record, &key, &explanation, state, now);
-        state.problems.note_reported(&key);
+        health(state).problems.note_reported(&key);
         if is_new {
-            state.problems.note_earlier_start(&key, since, 0);
+            health(state).problems.note_earlier_start(&key, since, 0);
         }
     }
 
@@ -128,7 +151,7 @@ impl Recorder {
             failure => self.scheduler.is_worth_alarm(failure, age),
         };
         if has_lasted {
-            state.problems.note_reported(&cause.key);
+            health(state).problems.note_reported(&cause.key);
         }
     }
 
@@ -141,10 +164,10 @@ impl Recorder {
         now: Timestamp,
     ) -> ProblemAge {
         let is_checked = |other: &AccountRrSetKey| self.positions.contains_key(other);
-        let abandoned = state.problems.take_abandoned(key, is_checked, now);
+        let abandoned = health(state).problems.take_abandoned(key, is_checked, now);
         self.abandoned_problems.extend(abandoned.map(HistoryEvent::of_problem));
 
-        state.problems.join(record, key, explanation.into(), now)
+        health(state).problems.join(record, key, explanation.into(), now)
     }
 
     /// Completes the problems after the results of a check. Returns the events of those that are
@@ -173,9 +196,10 @@ impl Recorder {
             };
 
             let waiting = &mut self.records[index].after_outage;
-            if let Some(loss) = waiting.take_if(|_| state.problems.of_record(record).any(is_over)) {
-                state.problems.leave(record, is_over, ProblemEnd::Resolved, now);
-                state.problems.join(record, &loss.key, (&loss.explanation).into(), now);
+            if let Some(loss) = waiting.take_if(|_| state.problems().of_record(record).any(is_over))
+            {
+                health(state).problems.leave(record, is_over, ProblemEnd::Resolved, now);
+                health(state).problems.join(record, &loss.key, (&loss.explanation).into(), now);
             }
         }
     }
@@ -190,17 +214,17 @@ impl Recorder {
                 ProblemKey::LostVersion { family: path.family, source: None }
             };
 
-            let is_confirmed = self.lines.is_down(path) && state.problems.get(&key).is_some();
+            let is_confirmed = self.lines.is_down(path) && state.problems().get(&key).is_some();
             if is_confirmed {
-                state.problems.note_earlier_start(&key, since, 0);
+                health(state).problems.note_earlier_start(&key, since, 0);
             }
             !is_confirmed
         });
     }
 
     /// Copies the saved problems into the status. Other processes can change them, too.
-    pub(crate) fn show_problems(&mut self, state: &SavedState) {
-        let problems = ProblemStatus::list(&state.problems);
+    pub fn show_problems(&mut self, state: &SavedState) {
+        let problems = ProblemStatus::list(state.problems());
         if problems.is_empty() && self.daemon.open_problems.is_empty() {
             return;
         }
@@ -208,9 +232,14 @@ impl Recorder {
         self.daemon.open_problems = problems;
         for (record, &index) in &self.positions {
             self.records[index].status.problem_keys =
-                state.problems.of_record(record).cloned().collect();
+                state.problems().of_record(record).cloned().collect();
         }
     }
+}
+
+fn leave_dns_problem(record: &AccountRrSetKey, state: &mut SavedState, now: Timestamp) {
+    let is_over = |key: &ProblemKey| *key == ProblemKey::WrongDns;
+    health(state).problems.leave(record, is_over, ProblemEnd::Resolved, now);
 }
 
 fn leave_ended_problems(
@@ -227,12 +256,12 @@ fn leave_ended_problems(
         ProblemKey::WrongDns => false,
         // The prefix can go a moment before the rest of the connection.
         ProblemKey::LostVersion { .. } if is_in_outage => {
-            state.problems.get(key).is_none_or(|problem| problem.stage == ProblemStage::Brief)
+            state.problems().get(key).is_none_or(|problem| problem.stage == ProblemStage::Brief)
         }
         _ => causes.ends(key, event),
     };
-    let over: Vec<_> = state.problems.of_record(&record).filter(is_over).cloned().collect();
-    state.problems.leave(&record, |key| over.contains(key), ProblemEnd::Resolved, now);
+    let over: Vec<_> = state.problems().of_record(&record).filter(is_over).cloned().collect();
+    health(state).problems.leave(&record, |key| over.contains(key), ProblemEnd::Resolved, now);
 }
 
 /// Gives an alarm or a warning the key of its problem, which the history will therefore get.
@@ -242,7 +271,7 @@ pub(super) fn note_report(
     state: &mut SavedState,
 ) {
     if let Some(key) = &key {
-        state.problems.note_reported(key);
+        health(state).problems.note_reported(key);
     }
     event.key = key;
 }

@@ -2,10 +2,13 @@
 //! records by their index.
 
 use dynflare_config::Settings;
+use dynflare_core::Timestamp;
 use dynflare_core::desired::record_policy::CleanupPolicy;
+use dynflare_core::pacing::MonotonicTime;
 use dynflare_core::quorum::Opinion;
 use dynflare_core::scheduler::{
-    AttemptOutcome, DetectionPath, ScheduledRecord, SchedulerSettings, SchedulerTiming, WaitOutcome,
+    AttemptOutcome, CurrentTime, DetectionPath, ScheduledRecord, SchedulerSettings,
+    SchedulerTiming, WaitOutcome,
 };
 use dynflare_engine::round::ManagedRecord;
 use dynflare_report::detection::{DetectionReport, TemporaryAddress};
@@ -13,7 +16,7 @@ use dynflare_report::event::{KnowledgeOrigin, RecordEvent, RecordOutcome};
 use dynflare_round_setup::RoundSetup;
 
 /// The settings of the scheduler.
-pub(super) fn scheduler_settings(settings: &Settings, setup: &RoundSetup) -> SchedulerSettings {
+pub fn scheduler_settings(settings: &Settings, setup: &RoundSetup) -> SchedulerSettings {
     let scheduled_record = |managed: &ManagedRecord| ScheduledRecord {
         place: managed.account_rrset_key(),
         lines: managed.pool_paths().collect(),
@@ -32,7 +35,7 @@ pub(super) fn scheduler_settings(settings: &Settings, setup: &RoundSetup) -> Sch
 }
 
 /// Converts the outcome of a record.
-pub(super) fn attempt_outcome(event: &RecordEvent, wait: WaitOutcome) -> AttemptOutcome {
+pub(crate) fn attempt_outcome(event: &RecordEvent, wait: WaitOutcome) -> AttemptOutcome {
     match &event.outcome {
         RecordOutcome::Unchanged(_) => match event.knowledge_origin {
             KnowledgeOrigin::Provider => AttemptOutcome::Right,
@@ -53,7 +56,7 @@ pub(super) fn attempt_outcome(event: &RecordEvent, wait: WaitOutcome) -> Attempt
 }
 
 /// The wait that the round has found for a record, in case that has failed.
-pub(super) fn wait_outcome(event: &RecordEvent) -> WaitOutcome {
+pub(crate) fn wait_outcome(event: &RecordEvent) -> WaitOutcome {
     match event.retry.wait {
         Some(wait) if event.retry.was_held => WaitOutcome::Held(wait),
         wait => WaitOutcome::Failed(wait),
@@ -63,7 +66,7 @@ pub(super) fn wait_outcome(event: &RecordEvent) -> WaitOutcome {
 /// What the sources agree on, which is also the answer that the sentinel expects. This can be an
 /// address that is not published: a temporary one, or that of a detour. `None` if there was no
 /// agreement. The scheduler only follows the public address, and not the sources that records name.
-pub(super) fn agreed_opinion(report: &DetectionReport) -> Option<(DetectionPath, Opinion)> {
+pub(crate) fn agreed_opinion(report: &DetectionReport) -> Option<(DetectionPath, Opinion)> {
     let opinion = match report.temporary {
         Some(TemporaryAddress::Replaced(seen)) => Opinion::Address(seen),
         Some(TemporaryAddress::Chosen | TemporaryAddress::WithoutPermanent) | None => {
@@ -71,4 +74,11 @@ pub(super) fn agreed_opinion(report: &DetectionReport) -> Option<(DetectionPath,
         }
     };
     report.named_source.is_none().then(|| (report.path(), opinion))
+}
+
+/// The expected system time at a moment of the scheduler.
+pub(crate) fn wall_time(now: CurrentTime, moment: MonotonicTime) -> Timestamp {
+    let ahead = now.at.until(moment).as_secs();
+    let behind = moment.until(now.at).as_secs();
+    now.wall.plus(ahead).minus(behind)
 }

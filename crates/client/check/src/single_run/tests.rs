@@ -2,7 +2,8 @@
 
 use super::*;
 use crate::record_tracker::tests::{after_looks, answers, just_after_update, unchanged};
-use dynflare_config::{ConfigArguments, Environment, SecretsToRead, load_text};
+use crate::saved_health::health;
+use dynflare_config::{ConfigArguments, Environment, SecretsToRead, Settings, load_text};
 use dynflare_core::Timestamp;
 use dynflare_core::address::Family;
 use dynflare_core::desired::record_policy::GraceState;
@@ -11,6 +12,8 @@ use dynflare_core::plan::{PlanEffect, Steps};
 use dynflare_core::saved_state::RecordWarning;
 use dynflare_core::saved_state::left_name::LeftName;
 use dynflare_engine::event::ExistingValues;
+use dynflare_engine::round::RoundOutcome;
+use dynflare_messages::clean::Cleaner;
 use dynflare_provider::RequestBudgets;
 use dynflare_report::event::{ApplyProgress, RecordOutcome};
 use dynflare_report::event::{ProviderFacts, ReadableFacts};
@@ -46,7 +49,14 @@ impl Runs {
         self.now = self.now.plus(3600);
         let setup = RoundSetup::new(&self.settings, &RequestBudgets::new());
         let cleaner = Cleaner::default();
-        evaluate_single_run(&self.settings, &setup, events, &mut self.state, self.now, &cleaner)
+        let mut round = RoundOutcome {
+            started: self.now,
+            records: events.to_vec(),
+            detections: Vec::new(),
+            open_breakers: Vec::new(),
+        };
+        let facts = CheckFacts::of_single_round(&self.settings, &cleaner, &mut round, self.now);
+        close_single_run(&setup, &mut self.state, facts, true, &[])
     }
 
     fn news(&mut self, event: RecordEvent) -> Vec<HistoryEventDetails> {
@@ -218,7 +228,7 @@ fn deleting_an_outdated_record_is_no_recovery_but_ends_its_problem() {
 
     let outcome = runs.evaluate(&[without_address(RecordOutcome::Absent(Family::V4))]);
     assert_eq!([outcome.events, outcome.remembered_events].concat(), []);
-    let ends = outcome.problem_ends.into_iter().map(|event| event.details).collect_vec();
+    let ends = outcome.history.into_iter().map(|event| event.details).collect_vec();
     assert!(ends.len() == 2 && ends.contains(&end), "{ends:?}");
     assert!(ends.iter().any(HistoryEventDetails::is_problem), "{ends:?}");
 }
@@ -387,7 +397,7 @@ fn an_upgrade_during_a_failure_only_adds_the_alarm_that_the_user_lacks() {
             "times":4,"told":"failing","cause":"it fails"{impact}}}]"#
         );
         let mut runs = Runs::after_update();
-        runs.state.incidents = serde_json::from_str(&saved).expect("an incident");
+        health(&mut runs.state).incidents = serde_json::from_str(&saved).expect("an incident");
 
         assert_eq!(runs.alarms(&results).iter().flatten().count(), expected, "{impact}");
     }

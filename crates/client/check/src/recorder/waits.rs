@@ -1,7 +1,6 @@
 //! Passes the waits of failed records between the rounds and the scheduler. A round knows those at
 //! write-only providers from the saved state. For the others, the daemon remembers the failures.
 
-use crate::clock::DaemonClock;
 use crate::recorder::Recorder;
 use crate::translate;
 use dynflare_core::Timestamp;
@@ -12,7 +11,7 @@ use dynflare_report::event::RecordEvent;
 impl Recorder {
     /// Notes an attempt, and returns its outcome for the scheduler. The event of a failed record
     /// gets its wait, unless the round has found that already.
-    pub(crate) fn note_attempt(
+    pub(super) fn note_attempt(
         &mut self,
         index: usize,
         event: &mut RecordEvent,
@@ -37,7 +36,7 @@ impl Recorder {
 
     /// Ends the remembered wait of a record before a round, if the user asks for a check or the
     /// scheduler knows another reason.
-    pub(crate) fn release_if_due(
+    pub fn release_if_due(
         &mut self,
         index: usize,
         key: &AccountRrSetKey,
@@ -50,12 +49,12 @@ impl Recorder {
     }
 
     /// When the next request for a failing record is sent. `None` if it waits for the user.
-    pub(crate) fn next_try(&self, index: usize, now: CurrentTime) -> Option<Timestamp> {
+    pub fn next_try(&self, index: usize, now: CurrentTime) -> Option<Timestamp> {
         if self.records[index].status.waits_for_user {
             return None;
         }
 
-        let planned = DaemonClock::wall_of(now, self.scheduler.next_try(index)?);
+        let planned = translate::wall_time(now, self.scheduler.next_try(index)?);
         Some(self.records[index].not_before.map_or(planned, |time| time.max(planned)))
     }
 }

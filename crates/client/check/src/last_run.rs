@@ -1,11 +1,6 @@
 //! The status without a daemon, from the saved state and the history.
 
-use crate::existing_names::reason_of_hostname;
-use crate::history::TaskRemovals;
-use crate::history_event::{HistoryEvent, HistoryEventDetails};
-use crate::status::{
-    DaemonProblem, DaemonStatus, ProblemStatus, RecordState, RecordStatus, RoundStatus,
-};
+use crate::status::record_status;
 use dynflare_core::Timestamp;
 use dynflare_core::failure::incident::IncidentEntry;
 use dynflare_core::failure::problem::{GAP_TIME, ProblemKey};
@@ -15,6 +10,12 @@ use dynflare_core::saved_state::left_name::LeftName;
 use dynflare_core::saved_state::{RecordDetails, ReportedWait, SavedState};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::record::RecordIdentity;
+use dynflare_report::existing_names::reason_of_hostname;
+use dynflare_report::history::TaskRemovals;
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
+use dynflare_report::status::{
+    DaemonProblem, DaemonStatus, ProblemStatus, RecordState, RecordStatus, RoundStatus,
+};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -95,7 +96,7 @@ impl LastRunRecords {
             known.left_over_since =
                 saved_state.outdated_warning_time(record_key).or(entry.left_over_since);
         }
-        let incidents = saved_state.incidents.all();
+        let incidents = saved_state.incidents().all();
         for (record_key, incident) in incidents.filter(|(_, incident)| !incident.is_repaired) {
             let known = records.entry(record_key.into()).or_default();
             known.incident = Some(incident.clone());
@@ -107,11 +108,11 @@ impl LastRunRecords {
             known.dns = saved_state.dns_state(record_key);
             known.left_name = saved_state.left_name(record_key).cloned();
         }
-        for record_key in saved_state.problems.records() {
+        for record_key in saved_state.problems().records() {
             let known = records.entry(record_key.into()).or_default();
-            known.problem_keys = saved_state.problems.of_record(record_key).cloned().collect();
+            known.problem_keys = saved_state.problems().of_record(record_key).cloned().collect();
 
-            let latest = known.problem_keys.first().and_then(|key| saved_state.problems.get(key));
+            let latest = known.problem_keys.first().and_then(|key| saved_state.problems().get(key));
             let text = latest.filter(|_| known.left_over).map(|problem| &problem.text);
             known.loss = text.map(|text| text.short_cause.as_ref().unwrap_or(&text.cause).clone());
         }
@@ -155,7 +156,7 @@ impl LastRunRecords {
             }
         }
         records.retain(|record, _| !removed_by_tasks.contains(record) || is_configured(record));
-        Self { records, open_problems: ProblemStatus::list(&saved_state.problems) }
+        Self { records, open_problems: ProblemStatus::list(saved_state.problems()) }
     }
 
     /// The records in the form of a running daemon. `at` is the time of the last run.
@@ -254,7 +255,7 @@ impl KnownRecord {
             ..RecordStatus::default()
         };
 
-        let mut status = status.with_details(&self.details).with_dns(&self.dns);
+        let mut status = record_status(status, &self.details, &self.dns, None);
         if status.state == RecordState::LeftOver {
             status.hint.get_or_insert_with(|| self.outdated_hint().to_owned());
         }
