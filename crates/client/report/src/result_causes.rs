@@ -35,6 +35,17 @@ pub struct ResultCauses {
     pub after_outage: Option<ResultCause>,
 }
 
+/// What a result means for an earlier problem of its record.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ProblemEffect {
+    /// The record still has it.
+    Continues,
+    /// It was temporary, and the record now fails for another cause. It may return after that.
+    Hides,
+    /// It is over.
+    Ends,
+}
+
 /// A result with its circumstances.
 #[derive(Clone, Copy)]
 struct Evidence<'a> {
@@ -76,18 +87,18 @@ impl ResultCauses {
         Self { own: Some(own), outage, after_outage: None }
     }
 
-    /// Whether the result ends a problem that the record has had. A temporary problem ends with any
-    /// other result, and a lasting one only if the result disproves it.
-    pub fn ends(&self, earlier: &ProblemKey, event: &RecordEvent) -> bool {
-        let Some(own) = &self.own else { return true };
+    /// What the result means for a problem that the record has had. A lasting problem only ends if
+    /// the result disproves it.
+    pub fn effect_on(&self, earlier: &ProblemKey, event: &RecordEvent) -> ProblemEffect {
+        let Some(own) = &self.own else { return ProblemEffect::Ends };
         if self.own.iter().chain(&self.outage).any(|cause| cause.key == *earlier) {
-            return false;
+            return ProblemEffect::Continues;
         }
 
         let is_gone =
             matches!(event.outcome, RecordOutcome::LeftOver(..) | RecordOutcome::Grace(..));
         let needs_no_update = is_gone && !matches!(own.key, ProblemKey::Connection { .. });
-        match earlier {
+        let is_disproved = match earlier {
             ProblemKey::Fault { .. } => needs_no_update || has_reached_provider(&own.key, event),
             ProblemKey::Refusal { reason } if !reason.is_temporary() => {
                 let is_other_refusal = matches!(own.key, ProblemKey::Refusal { .. });
@@ -97,8 +108,10 @@ impl ResultCauses {
             ProblemKey::LostVersion { .. } => {
                 event.desired.is_some() || matches!(own.key, ProblemKey::UnknownAddress { .. })
             }
-            _ => true,
-        }
+            _ if needs_no_update => true,
+            _ => return ProblemEffect::Hides,
+        };
+        if is_disproved { ProblemEffect::Ends } else { ProblemEffect::Continues }
     }
 }
 

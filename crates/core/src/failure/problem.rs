@@ -7,6 +7,9 @@
 //! and all of them share two problems. A record can also have two problems at once, because an
 //! outage does not repair a revoked token.
 //!
+//! If the line drops for a moment while the provider fails, that check cannot see the provider. Its
+//! problem is then [hidden](OpenProblems::hide), and continues if it returns.
+//!
 //! A check lets each record [join](OpenProblems::join) and [leave](OpenProblems::leave) problems,
 //! and then [takes](OpenProblems::take_ended) those without records.
 
@@ -24,8 +27,8 @@ use crate::record::AccountRrSetKey;
 use crate::serialization::map_changes::apply_changes;
 #[cfg(feature = "serde")]
 use crate::serialization::{is_default, rows};
-use alloc::collections::BTreeMap;
-use alloc::string::ToString as _;
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::string::{String, ToString as _};
 use alloc::vec::Vec;
 use open_problem::is_before_clock_was_set;
 
@@ -212,12 +215,42 @@ impl OpenProblems {
         reason: ProblemEnd,
         now: Timestamp,
     ) {
+        self.take_out(record, is_over, now, |problem| {
+            problem.end = Some(reason);
+            problem.may_return = false;
+        });
+    }
+
+    /// Takes a record out of the problems that `is_hidden` accepts, because it now fails for
+    /// another cause. They only end if that cause gets an entry, or a check succeeds.
+    pub fn hide(
+        &mut self,
+        record: &AccountRrSetKey,
+        is_hidden: impl Fn(&ProblemKey) -> bool,
+        now: Timestamp,
+    ) {
+        self.take_out(record, is_hidden, now, |problem| {
+            // Otherwise, another record has just shown that it is over.
+            if problem.end.is_none() {
+                problem.end = Some(ProblemEnd::Resolved);
+                problem.may_return = true;
+            }
+        });
+    }
+
+    fn take_out(
+        &mut self,
+        record: &AccountRrSetKey,
+        is_selected: impl Fn(&ProblemKey) -> bool,
+        now: Timestamp,
+        note_end: impl Fn(&mut OpenProblem),
+    ) {
         let Some(row) = self.records.get_mut(record) else { return };
-        for Membership { key, .. } in row.problems.extract_if(.., |one| is_over(&one.key)) {
+        for Membership { key, .. } in row.problems.extract_if(.., |one| is_selected(&one.key)) {
             if let Some(problem) = self.open.get_mut(&key) {
                 problem.hostnames.insert(record.key.name.to_string());
                 problem.last_seen = now;
-                problem.end = Some(reason);
+                note_end(problem);
             }
         }
 
@@ -250,10 +283,13 @@ impl OpenProblems {
             }
         }
 
+        let briefly_failing = self.briefly_failing_hostnames();
         let mut ended = Vec::new();
         self.open.retain(|key, problem| {
             let has_records = has_outdated_record.contains_key(key);
-            let is_over = !has_records && (key.is_about_records() || problem.end.is_some());
+            let is_hidden = problem.may_return && !problem.hostnames.is_disjoint(&briefly_failing);
+            let is_over =
+                !has_records && !is_hidden && (key.is_about_records() || problem.end.is_some());
             if is_over && problem.needs_entry() {
                 ended.push((key.clone(), problem.clone()));
             }
@@ -262,6 +298,16 @@ impl OpenProblems {
 
         ended.extend(self.take_forgotten(now));
         ended
+    }
+
+    /// The hostnames of the records whose latest problem is too brief for an entry so far.
+    fn briefly_failing_hostnames(&self) -> BTreeSet<String> {
+        let is_brief = |row: &RecordRow| {
+            let latest = row.problems.first().and_then(|one| self.open.get(&one.key));
+            latest.is_some_and(|problem| problem.stage == ProblemStage::Brief)
+        };
+        let rows = self.records.iter().filter(|(_, row)| is_brief(row));
+        rows.map(|(record, _)| record.key.name.to_string()).collect()
     }
 
     /// Ends the problems that no check has seen for a long time.
@@ -292,7 +338,13 @@ impl OpenProblems {
     /// Splits all problems at a time in which Dynflare did not run. Returns the earlier parts that
     /// the history gets.
     pub fn split_at_gap(&mut self, start: Timestamp, end: Timestamp) -> Vec<EndedProblem> {
-        let mut parts = Vec::new();
+        let current: BTreeSet<_> =
+            self.records.values().flat_map(|row| &row.problems).map(|one| &one.key).collect();
+        let is_hidden = |key: &ProblemKey, problem: &mut OpenProblem| {
+            problem.may_return && !current.contains(key)
+        };
+
+        let mut parts: Vec<_> = self.open.extract_if(.., is_hidden).collect();
         for (key, problem) in &mut self.open {
             parts.push((key.clone(), problem.split(start, end)));
         }

@@ -14,7 +14,7 @@ use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::Explanation;
 use dynflare_report::event::RecordEvent;
 use dynflare_report::history_event::HistoryEvent;
-use dynflare_report::result_causes::{ResultCause, ResultCauses};
+use dynflare_report::result_causes::{ProblemEffect, ResultCause, ResultCauses};
 use dynflare_report::status::{ProblemStatus, RecordCondition};
 
 /// A failure that an earlier version has reported, without saving a problem.
@@ -252,16 +252,23 @@ fn leave_ended_problems(
     let is_in_outage =
         causes.own.as_ref().is_some_and(|own| matches!(own.key, ProblemKey::Connection { .. }));
 
-    let is_over = |key: &&ProblemKey| match key {
-        ProblemKey::WrongDns => false,
+    let effect_on = |key: &ProblemKey| match key {
+        ProblemKey::WrongDns => ProblemEffect::Continues,
         // The prefix can go a moment before the rest of the connection.
-        ProblemKey::LostVersion { .. } if is_in_outage => {
-            state.problems().get(key).is_none_or(|problem| problem.stage == ProblemStage::Brief)
-        }
-        _ => causes.ends(key, event),
+        ProblemKey::LostVersion { .. } if is_in_outage => match state.problems().get(key) {
+            Some(problem) if problem.stage != ProblemStage::Brief => ProblemEffect::Continues,
+            Some(_) | None => ProblemEffect::Ends,
+        },
+        _ => causes.effect_on(key, event),
     };
-    let over: Vec<_> = state.problems().of_record(&record).filter(is_over).cloned().collect();
-    health(state).problems.leave(&record, |key| over.contains(key), ProblemEnd::Resolved, now);
+    let [ended, hidden] = [ProblemEffect::Ends, ProblemEffect::Hides].map(|effect| {
+        let keys = state.problems().of_record(&record).filter(|key| effect_on(key) == effect);
+        keys.cloned().collect::<Vec<_>>()
+    });
+
+    let problems = &mut health(state).problems;
+    problems.leave(&record, |key| ended.contains(key), ProblemEnd::Resolved, now);
+    problems.hide(&record, |key| hidden.contains(key), now);
 }
 
 /// Gives an alarm or a warning the key of its problem, which the history will therefore get.

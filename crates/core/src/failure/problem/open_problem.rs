@@ -30,6 +30,10 @@ pub struct OpenProblem {
     /// Why it is over, unless it still has records. Each check that sees it clears this.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub end: Option<ProblemEnd>,
+    /// Whether its records have only left it because another failure hides it, so that it may
+    /// continue.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub(super) may_return: bool,
     /// How many checks have seen it while it was brief, if it is not about records.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub(super) checks: u32,
@@ -139,6 +143,7 @@ impl OpenProblem {
         self.last_seen = now;
         self.text = text;
         self.end = None;
+        self.may_return = false;
     }
 
     /// Returns its part before a gap, and lets the rest start at the end of the gap.
@@ -163,7 +168,7 @@ impl OpenProblem {
 
     /// The fields that stay the same while one check after another fails.
     pub(super) fn essence(&self) -> impl PartialEq {
-        (self.since, self.stage, &self.hostnames, self.outdated, self.end)
+        (self.since, self.stage, &self.hostnames, self.outdated, self.end, self.may_return)
     }
 
     /// Whether the history gets an entry if it ends now.

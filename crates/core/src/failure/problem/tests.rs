@@ -6,9 +6,9 @@ use crate::fault::FaultClass;
 use crate::name::DomainName;
 use crate::record::{RecordType, RrSetKey};
 use alloc::format;
-use alloc::string::String;
 
 const START: Timestamp = Timestamp::from_secs(1_800_000_000);
+const DAY: u64 = 24 * HOUR;
 const LINE: ProblemKey = ProblemKey::Connection { uplink: None };
 
 fn token() -> ProblemKey {
@@ -63,6 +63,67 @@ fn a_brief_problem_leaves_no_entry() {
 
     assert_eq!(recover(&mut problems, "a", START.plus(30)), []);
     assert_eq!(problems, OpenProblems::default());
+}
+
+/// The provider fails, and then a check only sees that the line is down.
+fn with_hidden_outage() -> (OpenProblems, ProblemKey) {
+    let provider = ProblemKey::ProviderOutage { account: "account".into() };
+    let mut problems = OpenProblems::default();
+    fail(&mut problems, "a", &provider, START);
+
+    problems.hide(&record("a"), |_| true, START.plus(100));
+    problems.join(&record("a"), &LINE, ProblemText::default(), START.plus(100));
+    assert_eq!(problems.take_ended(START.plus(100)), []);
+    (problems, provider)
+}
+
+#[test]
+fn a_problem_that_returns_after_a_brief_one_continues() {
+    let (mut problems, provider) = with_hidden_outage();
+    problems.hide(&record("a"), |_| true, START.plus(200));
+    problems.join(&record("a"), &provider, ProblemText::default(), START.plus(200));
+    assert_eq!(problems.take_ended(START.plus(200)), []);
+
+    assert_eq!(describe(&recover(&mut problems, "a", START.plus(300))), [r#"0..300 {"a.test"}"#]);
+    assert_eq!(problems, OpenProblems::default());
+}
+
+#[test]
+fn a_hidden_problem_that_does_not_return_has_ended_when_it_was_hidden() {
+    let endings: [fn(&mut OpenProblems, Timestamp) -> Vec<EndedProblem>; 3] = [
+        |problems, now| recover(problems, "a", now),
+        |problems, now| problems.split_at_gap(now, now.plus(DAY)),
+        |problems, now| {
+            problems.note_reported(&LINE);
+            problems.take_ended(now)
+        },
+    ];
+
+    for end in endings {
+        let ended = end(&mut with_hidden_outage().0, START.plus(300));
+        assert_eq!(describe(&ended), [r#"0..100 {"a.test"}"#]);
+        assert_eq!(ended[0].1.end, Some(ProblemEnd::Resolved));
+    }
+}
+
+#[test]
+fn a_problem_is_not_hidden_if_another_record_has_recovered_from_it() {
+    for labels in [["a", "b"], ["b", "a"]] {
+        let mut problems = OpenProblems::default();
+        fail(&mut problems, "a", &LINE, START);
+        fail(&mut problems, "b", &LINE, START);
+
+        let now = START.plus(100);
+        for label in labels {
+            if label == "a" {
+                problems.leave(&record(label), |_| true, ProblemEnd::Resolved, now);
+            } else {
+                problems.hide(&record(label), |_| true, now);
+                problems.join(&record(label), &token(), ProblemText::default(), now);
+            }
+        }
+        assert_eq!(problems.take_ended(now).len(), 1, "{labels:?}");
+    }
 }
 
 #[test]
