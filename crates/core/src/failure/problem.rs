@@ -278,7 +278,10 @@ impl OpenProblems {
         }
 
         for (key, is_outdated) in &has_outdated_record {
-            if let Some(problem) = self.open.get_mut(key) {
+            // After a gap, the records still have the verdict of the check before it.
+            if let Some(problem) = self.open.get_mut(key)
+                && problem.stage != ProblemStage::Interrupted
+            {
                 problem.outdated.note(*is_outdated, problem.last_seen);
             }
         }

@@ -104,6 +104,9 @@ pub struct OutdatedTime {
     /// The start of the current period.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub(super) since: Option<Timestamp>,
+    /// The start of a gap before which a record was outdated, until a check has looked again.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    gap_start: Option<Timestamp>,
     /// The length of the periods that are over.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub(super) earlier_seconds: u64,
@@ -121,8 +124,9 @@ impl OutdatedTime {
     }
 
     pub(super) fn note(&mut self, is_outdated: bool, now: Timestamp) {
+        let gap_start = self.gap_start.take();
         if is_outdated {
-            self.since.get_or_insert(now);
+            self.since.get_or_insert(gap_start.unwrap_or(now));
         } else {
             self.earlier_seconds = self.seconds(now);
             self.since = None;
@@ -146,14 +150,19 @@ impl OpenProblem {
         self.may_return = false;
     }
 
-    /// Returns its part before a gap, and lets the rest start at the end of the gap.
+    /// Returns its part before a gap, and lets the rest start at the end of the gap. If the checks
+    /// before and after the gap both find a record outdated, the rest counts the gap as such time.
     pub(super) fn split(&mut self, gap_start: Timestamp, gap_end: Timestamp) -> Self {
         // Dynflare may have run for long without checking it, if it belongs to another job.
         let has_lasted = gap_start.since(self.last_seen) <= GAP_TIME;
         let last_seen = if has_lasted { gap_start.max(self.last_seen) } else { self.last_seen };
         let earlier = Self { last_seen, end: Some(ProblemEnd::Stopped), ..self.clone() };
 
+        let was_outdated = has_lasted && self.outdated.since.is_some();
+        let outdated_gap = self.outdated.gap_start.or(was_outdated.then_some(last_seen));
+
         self.restart(gap_end);
+        self.outdated.gap_start = outdated_gap;
         if self.stage == ProblemStage::Reported {
             self.stage = ProblemStage::Interrupted;
         }

@@ -176,6 +176,27 @@ fn the_part_after_a_gap_only_has_an_entry_if_a_check_sees_the_problem_again() {
 }
 
 #[test]
+fn a_gap_counts_as_outdated_if_the_checks_before_and_after_it_say_so() {
+    for (verdicts, expected) in [([true, true], DAY + 60), ([true, false], 0), ([false, true], 60)]
+    {
+        let mut problems = OpenProblems::default();
+        let check = |problems: &mut OpenProblems, is_outdated, now| {
+            problems.join(&record("a"), &token(), ProblemText::default(), now);
+            problems.note_outdated(&record("a"), is_outdated, false);
+            fail(problems, "a", &token(), now);
+        };
+
+        check(&mut problems, verdicts[0], START);
+        problems.split_at_gap(START, START.plus(DAY));
+        assert_eq!(problems.take_ended(START.plus(DAY)), []);
+        check(&mut problems, verdicts[1], START.plus(DAY));
+
+        let outdated = problems.get(&token()).expect("it is open").outdated;
+        assert_eq!(outdated.seconds(START.plus(DAY + 60)), expected, "{verdicts:?}");
+    }
+}
+
+#[test]
 fn a_problem_of_a_boot_in_1970_starts_when_the_clock_is_set() {
     let mut problems = OpenProblems::default();
     fail(&mut problems, "a", &LINE, Timestamp::from_secs(60));
