@@ -24,7 +24,9 @@ pub fn note_gap(
     start: Timestamp,
     now: Timestamp,
 ) -> Vec<HistoryEvent> {
-    let parts = health(state).problems.split_at_gap(start, now);
+    let mut parts = health(state).problems.split_at_gap(start, now);
+    // These have only lasted while the clock was ahead.
+    parts.retain(|(_, part)| part.since <= now);
     recorder.silences.retain(|_, _| false);
 
     let mut events: Vec<_> = parts.into_iter().map(HistoryEvent::of_problem).collect();

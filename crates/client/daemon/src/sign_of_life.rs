@@ -8,6 +8,7 @@ use dynflare_core::Timestamp;
 use dynflare_core::failure::problem::{EARLIEST_TIME, GAP_TIME};
 use dynflare_net::files::atomic_file::open_lock;
 use std::io;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
@@ -29,11 +30,18 @@ pub(crate) struct SignOfLife {
     /// The latest sign that this process has seen. After a start, the clock can be months behind
     /// until the network is up, and its correction is no gap.
     latest: Timestamp,
+    /// The gap that this process has found last.
+    gap: Option<Range<Timestamp>>,
 }
 
 impl SignOfLife {
     pub(crate) fn new(state_dir: &Path) -> Self {
-        Self { path: state_dir.join(FILE_NAME), last_attempt: None, latest: Timestamp::EPOCH }
+        Self {
+            path: state_dir.join(FILE_NAME),
+            last_attempt: None,
+            latest: Timestamp::EPOCH,
+            gap: None,
+        }
     }
 
     pub(crate) fn is_due(&self, now: Timestamp) -> bool {
@@ -43,6 +51,8 @@ impl SignOfLife {
 
     /// Gives a sign. Returns the start of the gap that has just ended, if there was one. `last_run`
     /// is the time of the last update check that the state directory knows.
+    ///
+    /// If the clock has been set back into the last gap, that gap ends now instead.
     pub(crate) fn give(
         &mut self,
         last_run: Option<Timestamp>,
@@ -50,6 +60,13 @@ impl SignOfLife {
     ) -> Option<Timestamp> {
         if now < EARLIEST_TIME {
             return None;
+        }
+
+        if let Some(gap) = self.gap.take_if(|gap| gap.contains(&now)) {
+            self.latest = now;
+            self.last_attempt = Some(now);
+            self.write(now).ok()?;
+            return Some(gap.start);
         }
 
         let in_file = self.read().filter(|at| *at >= EARLIEST_TIME);
@@ -62,7 +79,12 @@ impl SignOfLife {
         let last_run = last_run.filter(|at| *at <= now).unwrap_or(previous);
         let has_cron_job = last_run.since(previous) > OWN_RUN_TIME;
         let start = previous.max(last_run);
-        (!has_cron_job && now.since(start) > GAP_TIME).then_some(start)
+        if has_cron_job || now.since(start) <= GAP_TIME {
+            return None;
+        }
+
+        self.gap = Some(start..now);
+        Some(start)
     }
 
     fn read(&self) -> Option<Timestamp> {
@@ -117,6 +139,16 @@ mod tests {
             assert!(sign.is_due(LATER));
             assert_eq!(sign.give(None, LATER), Some(START), "{wrong_time:?}");
         }
+    }
+
+    #[test]
+    fn a_clock_that_was_ahead_corrects_its_gap_and_hides_no_later_one() {
+        let (_folder, mut sign) = after_power_cut();
+        assert_eq!(sign.give(None, LATER), Some(START));
+
+        let corrected = START.plus(60);
+        assert_eq!(sign.give(None, corrected), Some(START));
+        assert_eq!(sign.give(None, corrected.plus(5 * HOUR)), Some(corrected));
     }
 
     #[test]

@@ -7,6 +7,7 @@
 use crate::history_event::{HistoryEvent, HistoryEventDetails};
 use crate::status::DaemonStatus;
 use dynflare_core::Timestamp;
+use dynflare_core::failure::problem::GAP_TIME;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
@@ -75,15 +76,12 @@ pub fn history_entries<'a>(
     entries.extend(periods.into_iter().map(|one| (one.position, HistoryEntry::Address(one))));
     entries.extend(problems.into_iter().map(|one| (one.position, HistoryEntry::Problem(one))));
 
-    let mut others = Vec::new();
-    for (position, event) in events.iter().enumerate() {
-        if let HistoryEventDetails::Gap { since } = event.details {
-            entries.push((position, HistoryEntry::Gap(since..event.at)));
-        } else if !shown.contains(&position) {
-            others.push((position, event));
-        }
-    }
-    entries.extend(group_similar(others));
+    entries.extend(list_gaps(events, now));
+
+    let others = events.iter().enumerate();
+    let others =
+        others.filter(|(position, one)| !one.details.is_gap() && !shown.contains(position));
+    entries.extend(group_similar(others.collect()));
 
     // Within one second, the entries keep the order of their events.
     entries.sort_by_key(|(position, entry)| (entry.start(), *position));
@@ -125,6 +123,21 @@ impl<'a> SimilarEvents<'a> {
     pub fn first(&self) -> &'a HistoryEvent {
         self.0[0]
     }
+}
+
+/// A clock that is briefly ahead looks like the end of a gap. When it is set back, the daemon
+/// reports the same gap again with its real end, and the last event counts.
+fn list_gaps(events: &[HistoryEvent], now: Timestamp) -> Vec<(usize, HistoryEntry<'_>)> {
+    let mut gaps = BTreeMap::new();
+    for (position, event) in events.iter().enumerate() {
+        if let HistoryEventDetails::Gap { since } = event.details {
+            gaps.insert(since, (position, event.at));
+        }
+    }
+
+    gaps.retain(|since, (_, end)| end.since(*since) > GAP_TIME && *end <= now.plus(ONE_CHECK));
+    let entry = |(since, (position, end))| (position, HistoryEntry::Gap(since..end));
+    gaps.into_iter().map(entry).collect()
 }
 
 /// Combines the events of one check that have the same text.

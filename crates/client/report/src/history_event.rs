@@ -449,7 +449,7 @@ impl HistoryEventDetails {
                 format!("end of a problem that has lasted {}: {cause}", duration(since))
             }
             Self::Gap { since } => {
-                format!("Dynflare was not running for about {}", duration(since))
+                format!("Dynflare runs again, and was last seen running {} before", duration(since))
             }
             Self::Address { address, previous, uplink } => {
                 words::public_address(*address, *previous, uplink.as_deref(), arrow)

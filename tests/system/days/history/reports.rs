@@ -96,7 +96,7 @@ impl<'a> Line<'a> {
     }
 
     pub(super) fn is_gap(&self) -> bool {
-        self.text.contains("was not running")
+        self.text.contains("was last seen running")
     }
 
     /// The durations that are rounded to the one after these words.

@@ -3,8 +3,8 @@
 use crate::history_entries::{
     AddressPeriod, HistoryEntry, HistoryProblem, HistoryTask, MAX_DETAILS, SimilarEvents,
 };
-use crate::history_event::{HistoryEvent, HistoryEventDetails};
-use crate::words::{join_some, name_or_count, pluralize, public_address};
+use crate::history_event::HistoryEvent;
+use crate::words::{format_rounded_duration, join_some, name_or_count, pluralize, public_address};
 use dynflare_core::Timestamp;
 use itertools::Itertools as _;
 use std::ops::Range;
@@ -32,9 +32,11 @@ impl HistoryEntry<'_> {
     }
 }
 
-/// Says for how long the daemon was not running.
+/// Describes a gap next to its start. That is the last sign of life, which can be an hour before the
+/// daemon has really stopped.
 pub fn describe_gap(time: &Range<Timestamp>) -> String {
-    HistoryEventDetails::Gap { since: time.start }.sentence(time.end)
+    let duration = format_rounded_duration(time.end.since(time.start));
+    format!("Dynflare was last seen running at this time, and ran again {duration} later")
 }
 
 fn address_sentence(period: &AddressPeriod<'_>, names: &str) -> String {

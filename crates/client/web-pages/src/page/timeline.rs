@@ -13,15 +13,15 @@ use crate::page::{PageContent, PageRoute, capitalize, section, text, time, value
 use bars::{TimelineAddress, TimelinePart, TimelineScale};
 use dynflare_core::Timestamp;
 use dynflare_net::text::quantity::pluralize;
-use dynflare_report::history_entries::text::describe_gap;
 use dynflare_report::history_entries::{
     AddressPeriod, EntryScope, HistoryEntry, HistoryProblem, ProblemState,
 };
 use dynflare_report::status::{FailureImpact, RecordStatus};
-use dynflare_report::words::name_or_count;
+use dynflare_report::words::{format_rounded_duration, name_or_count};
 use itertools::Itertools as _;
 use maud::{Html, html};
 use std::ops::Range;
+use std::slice;
 
 /// The maximum number of addresses, and of problems, in a tooltip and below the bars.
 const MAX_ITEMS: usize = 3;
@@ -148,8 +148,11 @@ fn render_problem(page: PageContent<'_>, problem: &HistoryProblem<'_>) -> Html {
 fn render_gap(page: PageContent<'_>, gap: &Range<Timestamp>) -> Html {
     html! {
         p {
-            b { (describe_gap(gap)) } " "
-            span.quiet { (render_times(page, Some(gap.start), Some(gap.end))) }
+            b { (summarize_gaps(slice::from_ref(gap))) } " "
+            span.quiet {
+                "Last seen running at " (time(page, gap.start)) ", running again at "
+                (time(page, gap.end))
+            }
         }
     }
 }
@@ -237,5 +240,6 @@ fn summarize_problems(problems: &[HistoryProblem<'_>]) -> String {
 
 fn summarize_gaps(gaps: &[Range<Timestamp>]) -> String {
     let seconds = gaps.iter().map(|gap| gap.end.since(gap.start));
-    describe_gap(&(Timestamp::EPOCH..seconds.fold(Timestamp::EPOCH, Timestamp::plus)))
+    let duration = format_rounded_duration(seconds.fold(0, u64::saturating_add));
+    format!("Dynflare was not running for about {duration}")
 }
