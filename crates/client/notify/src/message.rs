@@ -141,6 +141,7 @@ impl NotificationMessage {
             | HistoryEventDetails::Ended { .. }
             | HistoryEventDetails::Problem { .. }
             | HistoryEventDetails::Gap { .. }
+            | HistoryEventDetails::AddressLost { .. }
             | HistoryEventDetails::Address { .. }
             | HistoryEventDetails::Task { .. }
             | HistoryEventDetails::ConfigRight => (None, false),
@@ -347,6 +348,7 @@ fn clean_event(event: &HistoryEvent, cleaner: &Cleaner) -> HistoryEvent {
         | HistoryEventDetails::Ended { .. }
         | HistoryEventDetails::Problem { .. }
         | HistoryEventDetails::Gap { .. }
+        | HistoryEventDetails::AddressLost { .. }
         | HistoryEventDetails::Address { .. }
         | HistoryEventDetails::ConfigRight => Vec::new(),
     };

@@ -103,6 +103,7 @@ impl KnownRecords {
             | HistoryEventDetails::Ended { .. }
             | HistoryEventDetails::Problem { .. }
             | HistoryEventDetails::Gap { .. }
+            | HistoryEventDetails::AddressLost { .. }
             | HistoryEventDetails::Address { .. }
             | HistoryEventDetails::Task { .. }
             | HistoryEventDetails::ConfigRight => {}

@@ -341,6 +341,12 @@ pub enum HistoryEventDetails {
         #[serde(skip_serializing_if = "Option::is_none")]
         uplink: Option<String>,
     },
+    /// The connection has lost its address of one IP version for longer than the grace period. No
+    /// notification is sent.
+    AddressLost {
+        /// The address.
+        address: IpAddr,
+    },
     /// The changed configuration is invalid, and the previous one stays active.
     Config {
         /// The reason in one line.
@@ -380,7 +386,11 @@ pub(crate) fn end_clause(reason: ProblemEnd, is_plural: bool) -> Option<&'static
 impl HistoryEventDetails {
     /// Whether no notification target gets it.
     pub fn is_only_for_history(&self) -> bool {
-        self.is_address() || self.is_ended() || self.is_problem() || self.is_gap()
+        self.is_address()
+            || self.is_address_lost()
+            || self.is_ended()
+            || self.is_problem()
+            || self.is_gap()
     }
 
     /// The start of the incident or the warning that it ends, if it ends one.
@@ -454,6 +464,9 @@ impl HistoryEventDetails {
             Self::Address { address, previous, uplink } => {
                 words::public_address(*address, *previous, uplink.as_deref(), arrow)
             }
+            Self::AddressLost { address } => {
+                format!("the connection has lost its IP address {address}")
+            }
             Self::Config { cause } => {
                 format!(
                     "the new configuration is invalid; the previous one stays active until a \
@@ -477,6 +490,7 @@ impl HistoryEventDetails {
             | Self::Recovered { .. }
             | Self::Ended { .. }
             | Self::Gap { .. }
+            | Self::AddressLost { .. }
             | Self::Address { .. }
             | Self::ConfigRight
             | Self::Task { .. } => None,
@@ -489,6 +503,7 @@ impl HistoryEventDetails {
             Self::Changed { .. }
             | Self::Options { .. }
             | Self::Task { .. }
+            | Self::AddressLost { .. }
             | Self::Address { .. } => HistoryEventKind::Changed,
             Self::Failing { .. } => HistoryEventKind::Failing,
             Self::Refused { .. } | Self::Warning { .. } => HistoryEventKind::Refused,

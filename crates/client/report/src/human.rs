@@ -91,6 +91,7 @@ pub fn render(
             | HistoryEventDetails::Ended { .. }
             | HistoryEventDetails::Problem { .. }
             | HistoryEventDetails::Gap { .. }
+            | HistoryEventDetails::AddressLost { .. }
             | HistoryEventDetails::Address { .. }
             | HistoryEventDetails::Task { .. }
             | HistoryEventDetails::ConfigRight => {

@@ -24,6 +24,9 @@ pub struct PublicAddress {
     pub uplink: Option<String>,
     /// When a check has first used it.
     pub since: Timestamp,
+    /// Whether the connection has lost it, and has got no other one yet.
+    #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "core::ops::Not::not"))]
+    pub is_lost: bool,
 }
 
 impl PublicAddress {

@@ -30,6 +30,7 @@ pub(crate) fn words(news: &HistoryEvent) -> String {
         HistoryEventDetails::Changed { .. }
         | HistoryEventDetails::Options { .. }
         | HistoryEventDetails::Task { .. }
+        | HistoryEventDetails::AddressLost { .. }
         | HistoryEventDetails::Address { .. }
         | HistoryEventDetails::Ended { .. }
         | HistoryEventDetails::Problem { .. }

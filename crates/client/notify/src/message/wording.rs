@@ -117,6 +117,7 @@ pub(super) fn title_and_text(events: &[HistoryEvent]) -> (String, String) {
         HistoryEventDetails::Ended { .. }
         | HistoryEventDetails::Problem { .. }
         | HistoryEventDetails::Gap { .. }
+        | HistoryEventDetails::AddressLost { .. }
         | HistoryEventDetails::Address { .. } => (short.clone(), events[0].sentence()),
         HistoryEventDetails::ConfigRight => (
             "dynflare's configuration is valid again".to_owned(),

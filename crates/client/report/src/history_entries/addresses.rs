@@ -1,8 +1,9 @@
 //! The public addresses, and for how long the connection has had them.
 //!
 //! Each `address` event starts a period, and ends that of the address which it names as the
-//! previous one. Jobs that share the history have events of their own. If their sources agree, they
-//! share the periods, and otherwise each job has its own.
+//! previous one. The loss of an address also ends its period. Jobs that share the history have
+//! events of their own. If their sources agree, they share the periods, and otherwise each job has
+//! its own.
 
 mod record_changes;
 
@@ -74,6 +75,9 @@ pub(super) fn find_periods<'a>(
                 ..new
             });
             shown.insert(position);
+        } else if let HistoryEventDetails::AddressLost { address } = event.details {
+            periods.note_loss(address, event.at);
+            shown.insert(position);
         } else if let Some(change) = AddressChange::of(event, shown.contains(&position)) {
             if !unrelated.contains(change.record) {
                 periods.infer_from(position, &change);
@@ -99,6 +103,8 @@ struct Periods<'a> {
     inferred: BTreeMap<Family, IpAddr>,
     /// The networks of the addresses that were replaced.
     replaced: BTreeSet<IpAddr>,
+    /// The addresses whose period has ended with their loss.
+    lost: BTreeSet<IpAddr>,
 }
 
 impl<'a> Periods<'a> {
@@ -143,7 +149,8 @@ impl<'a> Periods<'a> {
 
     fn start(&mut self, mut period: AddressPeriod<'a>) {
         if let Some(previous) = period.previous {
-            period.has_previous_period = self.end(previous, period.start);
+            period.has_previous_period =
+                self.end(previous, period.start) || self.lost.remove(&previous);
         }
 
         // A network has one period at a time.
@@ -151,6 +158,12 @@ impl<'a> Periods<'a> {
             self.all[same].end = Some(period.start);
         }
         self.all.push(period);
+    }
+
+    fn note_loss(&mut self, address: IpAddr, at: Timestamp) {
+        if self.end(address, at) {
+            self.lost.insert(address);
+        }
     }
 
     /// Returns whether the address had a period without an end.
