@@ -2,6 +2,7 @@
 
 mod broken_ipv6;
 mod broken_resolver;
+mod cgnat;
 mod confirmation;
 mod regular_checks;
 mod slow_network;
@@ -44,7 +45,11 @@ pub(crate) struct DaemonNetwork {
 
 impl DaemonNetwork {
     pub(crate) fn new() -> Option<Self> {
-        let lab = NetworkLab::new(LabTopology::Plain)?;
+        Self::with_topology(LabTopology::Plain)
+    }
+
+    fn with_topology(topology: LabTopology) -> Option<Self> {
+        let lab = NetworkLab::new(topology)?;
         let fake = FakeCloudflare::new();
         fake.add_token(TOKEN, FakePermissions::all());
         fake.add_zone(FakeZone::new("example.com"));

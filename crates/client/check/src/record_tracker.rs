@@ -208,6 +208,7 @@ impl RecordTracker {
         let status = &mut self.status;
         status.state = RecordState::from(&event.outcome);
         status.unanswered = None;
+        status.is_behind_cgnat = event.entry.is_behind_cgnat;
         status.is_write_only = event.provider.is_write_only();
         if let Some(zone) = &event.zone {
             status.zone = Some(zone.to_string());

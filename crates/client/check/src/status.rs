@@ -57,7 +57,12 @@ fn add_dns(status: &mut RecordStatus, dns: &DnsState) {
     }
 
     let values = status.values.as_deref().unwrap_or_default();
-    let record = DifferingRecord { name: &status.record.name, values, repeat_obstacle: None };
+    let record = DifferingRecord {
+        name: &status.record.name,
+        values,
+        repeat_obstacle: None,
+        is_behind_cgnat: status.is_behind_cgnat,
+    };
     if let Some(explanation) = explain_difference(dns, record, &Cleaner::default()) {
         status.short_hint = explanation.hint.as_ref().and_then(Hint::without_details);
         status.warnings.insert(0, explanation.clone().stored(dns.error().is_some()));

@@ -3,23 +3,18 @@
 use dynflare_config::Settings;
 use dynflare_core::address::Family;
 use dynflare_core::quorum::AddressPart;
+pub use dynflare_daemon::nat_facts::{ask_router_briefly, has_public_ipv6_interface};
 use dynflare_engine::round::{DetectionHistory, DetectionPath, DetectionSetup};
 use dynflare_net::ConnectionRoute;
 use dynflare_net::Network;
 use dynflare_report::detection::DetectionReport;
-use dynflare_report::nat::{self, NatObservation, NatReport, Reachability};
+use dynflare_report::nat::{NatObservation, NatReport, Reachability};
 use dynflare_source::interface;
 use dynflare_source::router::RouterReport;
-use dynflare_source::router::events::RouterEventMode;
 use dynflare_source::{Source, router};
 use std::collections::BTreeMap;
 use std::net::IpAddr;
-use std::time::Duration;
 use tokio::task::JoinSet;
-
-/// The time for a router that the user has not asked for. It may delay its answer to the search by
-/// a second.
-const BRIEF_TIME: Duration = Duration::from_millis(1500);
 
 /// The router's report, if the user has requested it or the pool contains the router.
 pub async fn ask_router(
@@ -33,23 +28,6 @@ pub async fn ask_router(
         return None;
     }
     Some(router::query_router(network, ConnectionRoute::for_family(Family::V4), timeout).await)
-}
-
-/// The address that the router reports within a short time, unless `router_events` is `off`. Unlike
-/// [`ask_router`], this never creates a port mapping.
-pub fn ask_router_briefly(
-    settings: &Settings,
-    network: Network,
-) -> impl Future<Output = Option<IpAddr>> + Send + use<> {
-    let mode = settings.router_events.value;
-    async move {
-        match mode {
-            RouterEventMode::Off => None,
-            RouterEventMode::Listen | RouterEventMode::Subscribe => {
-                router::query_forwarding(&network, None, BRIEF_TIME).await.external
-            }
-        }
-    }
 }
 
 /// Determines how this machine is connected, using the IPv4 address that the router reports, if
@@ -71,12 +49,6 @@ pub async fn detect_nat(detections: &[DetectionReport], router: Option<IpAddr>) 
         reports.push(connection);
     }
     reports
-}
-
-/// Whether the interface with the IPv6 default route has an address that visitors can reach.
-pub async fn has_public_ipv6_interface() -> bool {
-    let addresses = interface::default_interface_addresses(Family::V6).await;
-    addresses.iter().any(|(address, _)| nat::is_global(*address))
 }
 
 /// The answers of all sources for these detection paths, requested in parallel.

@@ -16,6 +16,7 @@ pub mod discovery;
 mod kubernetes;
 mod late_results;
 mod lease;
+pub mod nat_facts;
 mod run;
 pub mod service;
 mod sign_of_life;

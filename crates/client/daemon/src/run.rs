@@ -4,6 +4,7 @@
 //! configuration run in separate tasks, so that they never block it.
 
 mod apps;
+mod cgnat;
 mod credentials;
 mod first_screen;
 mod forwarded_https;
@@ -50,12 +51,14 @@ use dynflare_net::files::file_versions::FileVersions;
 use dynflare_provider::{CredentialPermissions, RequestBudgets};
 use dynflare_report::event::{LogEvent, RecordEvent};
 use dynflare_report::history_event::HistoryEvent;
+use dynflare_report::nat::CgnatNote;
 use dynflare_report::status::{DaemonStatus, TriggerStatus};
 use dynflare_report::words::pluralize;
 use dynflare_round_setup::{self as round_setup, RoundSetup};
 use dynflare_unlisted::UnlistedWorker;
 use futures_util::future::OptionFuture;
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
 use std::sync::Arc;
 use tokio::sync::{mpsc, watch};
 use tokio::task::{JoinError, JoinHandle, JoinSet};
@@ -87,6 +90,11 @@ enum BackgroundOutcome {
     Withdrawn(Vec<RecordEvent>),
     /// The answer about the credential of this account.
     PermissionsRead(String, Box<CredentialPermissions>),
+    /// What the router has shown about the connection with this address.
+    RouterAnswered {
+        public: IpAddr,
+        note: Option<CgnatNote>,
+    },
     /// A platform may still not answer.
     OutageHasLasted {
         since: Timestamp,
@@ -155,6 +163,8 @@ pub(super) struct Daemon {
     forwarded_domains: BTreeSet<DomainName>,
     /// When each account's credential is checked next.
     credential_checks: BTreeMap<String, Timestamp>,
+    /// The public IPv4 address at which the router was last asked for its own.
+    cgnat_question: Option<IpAddr>,
     running: Option<RoundTask>,
     /// Whether a new status must be sent to the receiver of round events.
     round_report_due: bool,
@@ -224,6 +234,7 @@ impl Daemon {
             logged_addresses: BTreeMap::new(),
             forwarded_domains: BTreeSet::new(),
             credential_checks: BTreeMap::new(),
+            cgnat_question: None,
             running: None,
             round_report_due: false,
             unreported: Vec::new(),
@@ -432,6 +443,10 @@ impl Daemon {
             BackgroundOutcome::PermissionsRead(account, permissions) => {
                 self.report_permissions(&account, &permissions);
                 self.publish_status();
+                None
+            }
+            BackgroundOutcome::RouterAnswered { public, note } => {
+                self.note_cgnat(public, note);
                 None
             }
             BackgroundOutcome::OutageHasLasted { since } => {

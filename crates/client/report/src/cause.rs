@@ -26,6 +26,10 @@ use dynflare_messages::step::{HintStep, current_list, setting_name};
 use dynflare_net::is_unanswered_lookup;
 use itertools::Itertools;
 
+/// Replaces the advice to publish only IPv4.
+const IPV6_IS_NEEDED: &str = "ask your Internet provider to repair IPv6, because visitors probably \
+                              cannot connect over IPv4 (CGNAT)";
+
 const DELETE_RECORD: &str = "delete the record at the provider";
 
 /// Explains why a record is not up to date, for the status report and notifications. `None` if it
@@ -202,6 +206,9 @@ pub(crate) fn outdated_hint(record: &RecordEvent, family: Family) -> Hint {
 
 /// How to stop publishing a family. That depends on where the record is configured.
 fn hint_to_drop_family(condition: &str, record: &RecordEvent, family: Family) -> Hint {
+    if family == Family::V6 && record.entry.is_behind_cgnat {
+        return format!("{condition}, {IPV6_IS_NEEDED}").into();
+    }
     let other = family.other();
     let list = record.list();
 
@@ -264,6 +271,10 @@ fn not_agreed_reason(record: &RecordEvent, family: Family, cleaner: &Cleaner) ->
 
 /// Adds how the user can do without IPv6, if this record is about that.
 fn with_ipv6_remedy(mut explanation: Explanation, record: &RecordEvent) -> Explanation {
+    if record.entry.is_behind_cgnat {
+        return explanation;
+    }
+
     // Joining the entries does not help if IPv6 exists but does not work.
     let is_absent = record.detections.iter().all(|detection| detection.is_absent());
     let list = record.list();

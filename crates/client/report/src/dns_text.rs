@@ -22,6 +22,8 @@ pub struct DifferingRecord<'a> {
     pub values: &'a [String],
     /// Why this run has not sent them again.
     pub repeat_obstacle: Option<RepeatObstacle>,
+    /// Whether the router is behind CGNAT, so that IPv4 alone would not work.
+    pub is_behind_cgnat: bool,
 }
 
 /// The error or the warning about a record, and what the user can do. Records with the same cause
@@ -110,16 +112,20 @@ fn explain_warning(
             ))
             .and(step.hint_for("if public DNS should not show this hostname", &list)),
         ),
-        DnsWarningKind::OnlyIpv4Seen => Explanation::new(
-            format!(
+        DnsWarningKind::OnlyIpv4Seen => {
+            let cause = format!(
                 "the public name servers have your IPv4 address, but no AAAA record with {expected}"
-            ),
-            Hint::from(format!(
+            );
+            let mut hint = Hint::from(format!(
                 "add an AAAA record at the provider, because some providers ignore IPv6 without \
                  one; {force}"
-            ))
-            .and(HintStep::set(name, "type", "A").hint_for("to publish only IPv4", &list)),
-        ),
+            ));
+            if !record.is_behind_cgnat {
+                hint = hint
+                    .and(HintStep::set(name, "type", "A").hint_for("to publish only IPv4", &list));
+            }
+            Explanation::new(cause, hint)
+        }
         DnsWarningKind::UnknownProxyAddress => Explanation::new(
             format!("the name servers return {found}, which is not a known address of the proxy"),
             format!("{CHECK_DOMAIN}; if the proxy uses addresses of your own, {stop_comparing}"),

@@ -66,7 +66,7 @@ fn blame_provider(account: &str, fault: &Fault, explanation: Explanation) -> Exp
 
 /// The hint of a record's fault, with the commands that end it. `None` if waiting is enough.
 fn fault_hint(event: &RecordEvent, fault: &Fault) -> Option<Hint> {
-    if event.refusal.may_be_for_ipv6 && event.entry.text.is_some() {
+    if event.refusal.may_be_for_ipv6 && event.entry.text.is_some() && !event.entry.is_behind_cgnat {
         return Some(ipv6_hint(event, fault));
     }
 

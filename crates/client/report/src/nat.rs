@@ -10,6 +10,7 @@ use dynflare_core::record::RecordType;
 use dynflare_core::saved_state::RecordListKind;
 use dynflare_messages::hint::Hint;
 use dynflare_messages::step::HintStep;
+use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::net::{IpAddr, Ipv4Addr};
 
@@ -65,6 +66,40 @@ pub struct NatReport {
     pub reachability: Reachability,
     /// Whether visitors could reach this machine over IPv6 instead. Only set behind CGNAT.
     pub has_ipv6: bool,
+}
+
+/// Tells the user of a daemon that the router has an address which the Internet provider shares.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CgnatNote {
+    /// The external address that the router reports.
+    pub router: IpAddr,
+    /// What that means. Some such connections are reachable anyway, so it claims no certainty.
+    pub message: String,
+    /// What the user can do.
+    pub hint: String,
+}
+
+impl CgnatNote {
+    /// `None` unless the router's address is a shared one, and differs from the public one.
+    pub fn find(router: IpAddr, public: IpAddr, has_ipv6: bool) -> Option<Self> {
+        let observation = NatObservation {
+            family: Family::V4,
+            router: Some(router),
+            local_addresses: Vec::new(),
+            public: Some(public),
+        };
+        let report = NatReport { has_ipv6, ..observation.judge() };
+        if report.reachability != Reachability::CarrierGrade || router == public {
+            return None;
+        }
+
+        let message = format!(
+            "visitors probably cannot connect over IPv4, because your Internet provider has given \
+             your router the shared address {router} (CGNAT)"
+        );
+        let dismissal = "if visitors can connect, set `router_events = \"off\"` to end this note";
+        Some(Self { router, message, hint: format!("{}; {dismissal}", report.advice()?) })
+    }
 }
 
 /// The scope in which an address can be used.

@@ -8,6 +8,7 @@ use crate::detection::{DetectionReport, LocalRoute};
 use crate::follow_status::FollowStatus;
 use crate::history_event::{HistoryEvent, StoredBallot, family_number};
 use crate::left_behind::LeftBehindNote;
+use crate::nat::CgnatNote;
 use crate::network_state::has_error_reply;
 use crate::style::Style;
 use crate::{time_format, words};
@@ -108,6 +109,9 @@ pub struct DaemonStatus {
     /// The hostnames that are not in `records`, and still have a previous address.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub left_behind: Option<LeftBehindNote>,
+    /// The note that the router is behind carrier-grade NAT.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cgnat: Option<CgnatNote>,
     /// Whether hostnames that are not in `records` follow the address (`update_unlisted`).
     #[serde(flatten)]
     pub following: FollowStatus,
@@ -519,6 +523,9 @@ pub struct RecordStatus {
     /// Whether the provider cannot list its records. Its zone may then be shared with other users.
     #[serde(skip)]
     pub is_write_only: bool,
+    /// Whether the router was known to be behind CGNAT at the last result.
+    #[serde(skip)]
+    pub is_behind_cgnat: bool,
     /// The last known values. `None` if they were never read or written.
     pub values: Option<Vec<String>>,
     /// The addresses that an A or AAAA record should have. Only set while it fails.

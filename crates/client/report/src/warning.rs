@@ -29,6 +29,7 @@ pub fn dns_problem(event: &RecordEvent, cleaner: &Cleaner) -> Option<Explanation
         name,
         values: state.expected(),
         repeat_obstacle: event.provider.repeat_obstacle(),
+        is_behind_cgnat: event.entry.is_behind_cgnat,
     };
     explain_difference(state, record, cleaner)
 }

@@ -6,9 +6,9 @@
 use dynflare_cli_common::detection::{ask_router_briefly, detect_nat};
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::record::RecordType;
+use dynflare_daemon::nat_facts::has_answer_from_internet;
 use dynflare_engine::event::RecordEvent;
 use dynflare_messages::hint::Hint;
-use dynflare_net::connection::local_address::is_in_local_network;
 use dynflare_report::nat::{NatReport, Reachability};
 use dynflare_round_setup as round_setup;
 use std::net::IpAddr;
@@ -33,10 +33,7 @@ impl NatCheck {
             .iter()
             .find(|event| event.key.rtype == RecordType::A && event.entry.named_source.is_none())?;
         let report = event.detections.first()?;
-
-        // Only a service on the Internet sees the address behind all routers.
-        let answers = report.detection.answers.iter();
-        if answers.filter_map(|answer| answer.details.server).all(is_in_local_network) {
+        if !has_answer_from_internet(report) {
             return None;
         }
 

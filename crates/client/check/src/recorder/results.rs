@@ -78,6 +78,7 @@ impl Recorder {
                 }
                 Closer::Daemon { arrival, .. } => {
                     self.lines.add_evidence(event);
+                    event.entry.is_behind_cgnat = self.daemon.cgnat.is_some();
                     note_requester(event, &facts.settings.records[index]);
                     let outcome = self.note_attempt(index, event, facts.now.wall);
                     (outcome, !self.is_excused(index, outcome, arrival))

@@ -214,10 +214,11 @@ declare_settings! {
     router_events {
         default: "`subscribe` if `pool` contains the router, otherwise `listen`",
         description:
-            "how the daemon learns from the router that your IP address has changed: `listen` only \
+            "how the daemon learns from the router that your IP address has changed: `listen` \
              receives announcements (NAT-PMP and PCP, UDP port 5350), `subscribe` also requests \
-             UPnP events, `off` does neither, and also stops plain `doctor`, `init` and `add` from \
-             asking the router",
+             UPnP events. With both, the daemon asks the router for its address at the start and \
+             after each new IPv4 address, to detect CGNAT. `off` does none of this, and also stops \
+             plain `doctor`, `init` and `add` from asking the router",
     }
     confirm: bool {
         parse: LocatedValue::boolean,

@@ -40,6 +40,7 @@ impl Daemon {
         self.publish_events(&history);
         self.notify_incidents(&news.stranded);
         self.start_unlisted_work(now.wall);
+        self.ask_about_cgnat(detections);
         self.save_and_report(news.incidents, now);
         (news.actions, news.outcomes)
     }

@@ -165,6 +165,7 @@ impl Daemon {
             && self.recorder.scheduler.next_round().is_some_and(|(due, _)| due <= now.at);
         if is_due {
             self.round_report_due = true;
+            self.forget_cgnat();
             self.detect_for_first_screen();
         }
         is_due

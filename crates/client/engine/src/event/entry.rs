@@ -23,6 +23,8 @@ pub struct EntryFacts {
     pub is_only_family: bool,
     /// Whether it is left out, because its hostname keeps only the other IP version.
     pub is_omitted: bool,
+    /// Whether the router is known to be behind CGNAT, so that IPv4 alone would not work.
+    pub is_behind_cgnat: bool,
     /// How the user can do without this AAAA record.
     pub ipv6_remedy: Option<Ipv6Remedy>,
 }

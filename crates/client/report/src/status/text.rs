@@ -6,6 +6,7 @@ use crate::dns_text::remark;
 use crate::existing_names::grouped_lines;
 use crate::human::DetailLevel;
 use crate::left_behind::LeftBehindNote;
+use crate::nat::CgnatNote;
 use crate::status::name_rows::{group_rows, name_rows};
 use crate::status::problem_text::record_problems;
 use crate::status::{
@@ -21,6 +22,7 @@ use dynflare_core::saved_state::dns_finding::DnsObstacle;
 use dynflare_core::scheduler::RoundCause;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::duration::{format_rounded_duration, format_wait};
+use dynflare_messages::problem::Problem;
 use dynflare_messages::record::RecordIdentity;
 use itertools::Itertools;
 
@@ -52,6 +54,10 @@ pub fn status_blocks(status: &DaemonStatus, now: Timestamp, detail: DetailLevel)
         blocks.extend(left_names(status, detail));
         blocks.extend(address_notes::text::block(&status.other_addresses, detail));
         blocks.extend(status.left_behind.iter().flat_map(LeftBehindNote::blocks));
+    }
+    if let Some(CgnatNote { message, hint, .. }) = &status.cgnat {
+        let note = Problem::note(clean(message)).with_hint(clean(hint));
+        blocks.push(Block::Text(note.to_string()));
     }
 
     let addresses =

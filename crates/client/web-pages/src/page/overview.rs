@@ -5,7 +5,9 @@ use crate::page::icon::StatusIcon;
 use crate::page::impact::{failing_version, is_harmless, render_impact};
 use crate::page::problems::{PageProblem, only_repair};
 use crate::page::vote::Vote;
-use crate::page::{PageButton, PageContent, ago, capitalize, detection, records, text, value};
+use crate::page::{
+    PageButton, PageContent, ago, capitalize, detection, paragraph, records, text, value,
+};
 use dynflare_core::failure::problem::ProblemKey;
 use dynflare_messages::duration::format_wait;
 use dynflare_net::text::quantity::pluralize;
@@ -92,6 +94,9 @@ pub(super) fn render_overview(
                     @if !counts.is_empty() { p.quiet { (counts) } }
                     @if let Some(note) = &page.status.left_behind {
                         p { a href="#left-behind" { (note.summary()) } }
+                    }
+                    @if let Some(note) = &page.status.cgnat {
+                        div #cgnat { (paragraph(&note.message)) (paragraph(&note.hint)) }
                     }
                     @if state == OverallStatus::AddressGone {
                         p.quiet {
