@@ -3,7 +3,7 @@
 
 use crate::event::RecordEvent;
 use crate::round::context::RoundContext;
-use crate::round::desired::absence::skip_unneeded;
+use crate::round::desired::absence::{skip_unneeded, skip_unread_aliases};
 use crate::round::dns::failing::look_at_failing;
 use crate::round::isolation::isolate;
 use crate::round::readable::zone::ReadableAdapter;
@@ -142,6 +142,7 @@ impl RecordGroup {
         };
 
         skip_unneeded(&mut events).await;
+        skip_unread_aliases(&mut events);
         note_refused_ipv6(&mut events);
         Box::pin(look_at_failing(&mut events)).await;
         if let Some(zone) = &self.zone {

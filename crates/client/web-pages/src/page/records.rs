@@ -14,6 +14,7 @@ use dynflare_report::status::{
 use dynflare_report::words::{self, group};
 use itertools::Itertools as _;
 use maud::{Html, html};
+use std::collections::BTreeSet;
 
 /// Up to this many rows, the table is clear without a heading for each domain.
 const MAX_WITHOUT_HEADINGS: usize = 6;
@@ -67,7 +68,7 @@ pub(super) fn render_names(page: PageContent<'_>) -> Html {
     let content = html! {
         @if page.status.records.is_empty() { p.quiet { "There are no hostnames yet." } }
         @if !groups.is_empty() { (table("records-title", &columns, &groups)) }
-        (render_left_names(page.status))
+        (render_left_names(page))
         (render_follow_line(page))
         (render_footnote(page))
     };
@@ -105,9 +106,22 @@ fn render_heading(key: &GroupKey, rows: &[NameRow<'_>], columns: usize) -> Html 
     }
 }
 
-/// The hostnames of apps that are left alone. Those with the same reason are folded into one line.
-fn render_left_names(status: &DaemonStatus) -> Html {
-    let records = status.left_records();
+/// The hostnames that are left alone. Those with the same reason are folded into one line. A listed
+/// alias has a page, where the user can remove it.
+fn render_left_names(page: PageContent<'_>) -> Html {
+    let listed = page.status.records.iter().filter(|one| one.app.is_none());
+    let listed: BTreeSet<_> = listed.map(|one| &one.record.name).collect();
+    let render_name = |account: &str, name: &String| {
+        html! {
+            @if page.frame.is_for_owner() && listed.contains(name) {
+                a href=(name_address(account, name)) { (text(name)) }
+            } @else {
+                (text(&to_unicode(name)))
+            }
+        }
+    };
+
+    let records = page.status.left_records();
     let mut groups =
         group(records.map(|(reason, record)| ((reason, &record.account), &record.name)));
     groups.sort_by_key(|&((_, account), _)| account);
@@ -118,13 +132,13 @@ fn render_left_names(status: &DaemonStatus) -> Html {
     html! {
         div.card.folds #left-alone {
             @for (index, ((reason, account), names)) in groups.into_iter().enumerate() {
-                @let names = names.into_iter().unique().map(|name| to_unicode(name)).collect_vec();
+                @let names = names.into_iter().unique().collect_vec();
                 details id={ "left-alone-" (index) } {
                     summary {
                         (words::pluralize(names.len(), "hostname")) " left alone at "
                         (text(account)) ": " span.quiet { (text(reason)) }
                     }
-                    ul.choices { @for name in &names { li { (text(name)) } } }
+                    ul.choices { @for name in names { li { (render_name(account, name)) } } }
                 }
             }
         }
@@ -134,9 +148,11 @@ fn render_left_names(status: &DaemonStatus) -> Html {
 /// The state of the only name in the status.
 pub(super) fn render_name(page: PageContent<'_>, account: &str) -> Html {
     let Some(row) = NameRow::all(page.status).pop() else {
-        return html! {
-            p.card.panel { (StatusIcon::Waiting.with_text("This hostname is not loaded yet")) }
+        let state = match page.status.left_records().next() {
+            Some((reason, _)) => format!("Left alone: {}", text(reason)),
+            None => "This hostname is not loaded yet".to_owned(),
         };
+        return html! { p.card.panel { (StatusIcon::Waiting.with_text(&state)) } };
     };
 
     html! {

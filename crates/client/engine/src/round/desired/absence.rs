@@ -24,6 +24,8 @@ use crate::round::desired::target::cancel_deletion;
 use crate::round::record::{RecordEvents, RoundRecord};
 use dynflare_core::address::Family;
 use dynflare_core::desired::record_policy::{FamilyRequirement, GraceState};
+use dynflare_core::saved_state::left_name::LeftReason;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 type Reports = [Arc<DetectionReport>];
@@ -109,6 +111,27 @@ pub(crate) async fn skip_unneeded(events: &mut RecordEvents<'_>) {
         if own.iter().all(|report| report.is_absent()) && is_reported_by_other {
             event.outcome = RecordOutcome::Absent(family);
             event.detections = own;
+        }
+    }
+}
+
+/// An alias that was left alone needs neither an address nor the provider. If it could not be read,
+/// and the hostname to which it leads fails, too, only that hostname reports the failure.
+pub(crate) fn skip_unread_aliases(events: &mut RecordEvents<'_>) {
+    let is_unread = |event: &RecordEvent| match event.outcome {
+        RecordOutcome::Failed(_, ApplyProgress::Nothing) => event.existing.is_none(),
+        RecordOutcome::NotAgreed(_) => true,
+        _ => false,
+    };
+    let failing =
+        events.iter().filter(|(record, event)| is_unread(event) && record.left_name().is_none());
+    let failing: BTreeSet<_> = failing.map(|(_, event)| event.key.name.clone()).collect();
+
+    for (record, event) in events.iter_mut().filter(|(_, event)| is_unread(event)) {
+        if let Some(left) = record.left_name().filter(|left| left.reason == LeftReason::Alias)
+            && left.followed_name().is_some_and(|target| failing.contains(&target))
+        {
+            event.outcome = RecordOutcome::LeftAlone(left);
         }
     }
 }
