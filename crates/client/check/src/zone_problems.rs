@@ -72,6 +72,16 @@ pub fn note_listing(
     let text = problem.text.clone();
     health(state).problems.note_failure(&key, text, left, now);
     health(state).problems.note_reported(&key);
+    if !may_retry(state.unlisted(), now) {
+        health(state).problems.note_given_up(&key);
+    }
+}
+
+/// A failed update is only repeated for about an hour after a change of address.
+fn may_retry(unlisted: &UnlistedState, now: Timestamp) -> bool {
+    let addresses = unlisted.previous_addresses().into_iter();
+    let mut changes = addresses.filter_map(|address| unlisted.replaced_at(address));
+    changes.any(|at| at.distance(now) < UnlistedState::WAIT)
 }
 
 /// The hostnames of a zone that could not follow so far.

@@ -187,6 +187,13 @@ impl OpenProblems {
         }
     }
 
+    /// Notes that Dynflare no longer tries to update the hostnames of a problem.
+    pub fn note_given_up(&mut self, key: &ProblemKey) {
+        if let Some(problem) = self.open.get_mut(key) {
+            problem.is_given_up = true;
+        }
+    }
+
     /// Notes whether a record has an old address. `was_updated` is whether the check has changed
     /// it. Call this before the record leaves its problems.
     pub fn note_outdated(

@@ -4,7 +4,7 @@ use crate::status::{DaemonStatus, LeaseStatus};
 use crate::time_format::format_ago;
 use crate::words::join_some;
 use dynflare_core::Timestamp;
-use dynflare_core::failure::problem::{OpenProblem, ProblemKey};
+use dynflare_core::failure::problem::{OpenProblem, ProblemKey, ProblemText};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::Problem;
@@ -49,23 +49,27 @@ impl DaemonProblem {
 
     /// A problem of the saved state. `None` if it is about records.
     pub fn of_saved(key: &ProblemKey, problem: &OpenProblem) -> Option<Self> {
-        let mut hint = problem.text.hint.clone();
         let title = match key {
             ProblemKey::Discovery => "the search for apps has failed".to_owned(),
             ProblemKey::UnlistedZone { zone, .. } => {
-                if !problem.hostnames.is_empty() {
-                    let names = join_some(&Vec::from_iter(&problem.hostnames));
-                    let step = format!("if the problem lasts, correct {names} at Cloudflare");
-                    hint = Some(Hint::from(hint.unwrap_or_default()).and(step).into());
-                }
                 format!("cannot update the unlisted hostnames of {zone}")
             }
             _ => return None,
         };
-        Some(Self {
-            key: Some(key.clone()),
-            ..Self::new(title, &problem.text.cause, hint.as_deref())
-        })
+
+        let ProblemText { mut cause, mut hint, .. } = problem.text.clone();
+        let names = join_some(&Vec::from_iter(&problem.hostnames));
+        if problem.is_given_up {
+            cause = "Dynflare has given up, because the update failed after your IP address had changed"
+                .to_owned();
+            hint = Some(format!(
+                "correct {names} at Cloudflare; `dynflare history` shows the earlier error"
+            ));
+        } else if !problem.hostnames.is_empty() {
+            let step = format!("if the problem lasts, correct {names} at Cloudflare");
+            hint = Some(Hint::from(hint.unwrap_or_default()).and(step).into());
+        }
+        Some(Self { key: Some(key.clone()), ..Self::new(title, cause, hint.as_deref()) })
     }
 
     /// Whether the unlisted hostnames of a zone cannot follow the address.

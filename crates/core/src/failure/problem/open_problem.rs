@@ -30,6 +30,9 @@ pub struct OpenProblem {
     /// Why it is over, unless it still has records. Each check that sees it clears this.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub end: Option<ProblemEnd>,
+    /// Whether Dynflare no longer tries to update its hostnames, so that its cause may be long gone.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub is_given_up: bool,
     /// Whether its records have only left it because another failure hides it, so that it may
     /// continue.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
@@ -148,6 +151,7 @@ impl OpenProblem {
         self.text = text;
         self.end = None;
         self.may_return = false;
+        self.is_given_up = false;
     }
 
     /// Returns its part before a gap, and lets the rest start at the end of the gap. If the checks
@@ -177,7 +181,15 @@ impl OpenProblem {
 
     /// The fields that stay the same while one check after another fails.
     pub(super) fn essence(&self) -> impl PartialEq {
-        (self.since, self.stage, &self.hostnames, self.outdated, self.end, self.may_return)
+        (
+            self.since,
+            self.stage,
+            &self.hostnames,
+            self.outdated,
+            self.end,
+            self.may_return,
+            self.is_given_up,
+        )
     }
 
     /// Whether the history gets an entry if it ends now.
