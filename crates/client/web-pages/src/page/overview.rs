@@ -30,6 +30,8 @@ pub(super) enum OverallStatus {
     AddressGone,
     /// The questions between two checks get no answer.
     Silent,
+    /// The listed hostnames are up to date, but others still have an old address.
+    LeftBehind,
     /// The number of problems.
     Problems(usize),
 }
@@ -47,7 +49,7 @@ impl OverallStatus {
         } else if status.addresses.iter().any(|address| address.silent_since.is_some()) {
             Self::Silent
         } else if is_each(&[UpToDate, Skipped, Paused, LeftAlone]) {
-            Self::UpToDate
+            if status.left_behind.is_some() { Self::LeftBehind } else { Self::UpToDate }
         } else if is_each(&[UpToDate, Skipped, Paused, LeftAlone, AddressGone, EndsSoon]) {
             Self::AddressGone
         } else {
@@ -59,6 +61,7 @@ impl OverallStatus {
         match self {
             Self::Starting => "Starting".to_owned(),
             Self::UpToDate => "Up to date".to_owned(),
+            Self::LeftBehind => "Old IP address".to_owned(),
             Self::Updating => "Updating".to_owned(),
             Self::AddressGone => "IP address is gone".to_owned(),
             Self::Silent => "No answer".to_owned(),
@@ -80,6 +83,9 @@ pub(super) fn render_overview(
     let (icon, summary) = match summarize(page.status, state, problems) {
         (StatusIcon::Bad, summary) => (StatusIcon::Bad, summary),
         _ if silence.is_some() => (StatusIcon::Warning, "Your connection may be down".to_owned()),
+        _ if state == OverallStatus::LeftBehind => {
+            (StatusIcon::Warning, "Not all hostnames have your current IP address".to_owned())
+        }
         (_, summary) if page.status.left_behind.is_some() => (StatusIcon::Warning, summary),
         headline => headline,
     };
