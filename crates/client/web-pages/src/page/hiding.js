@@ -47,8 +47,10 @@ const showTitle = (() => {
         characters.fill("", start, index + found.length)[start] = mask;
       }
     }
-    for (const { 0: name, index } of text.matchAll(WORD)) {
-      if (!TOP_LEVEL_DOMAIN.test(name) || OTHER_ENDING.test(name)) continue;
+    for (const { 0: word, index } of text.matchAll(WORD)) {
+      // The name of a file can contain a domain, as in example.com.conf or example.com-le-ssl.conf.
+      const name = word.replace(OTHER_ENDING, "");
+      if (name === word ? !TOP_LEVEL_DOMAIN.test(name) : !/\.\p{L}/u.test(name)) continue;
       const start = index + domainStart(name);
       characters.fill("", start, index + name.length)[start] = DOMAIN_MASK;
     }
