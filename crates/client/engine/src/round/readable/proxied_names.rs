@@ -57,6 +57,19 @@ pub(super) fn remember_hidden_addresses(zone: &ReadableZone, events: &RecordEven
         return;
     }
 
+    // A direct hostname that another job updates has not just shown the address. If each of its runs
+    // said so, the two jobs would undo each other's note forever.
+    let checked: BTreeSet<_> = events.values().map(|event| &event.key.name).collect();
+    let is_hidden_by_other_job = {
+        let state = zone.context.state();
+        let mut hidden = state.hidden_addresses();
+        hidden.any(|(key, hostname)| {
+            key.account == zone.account
+                && key.zone == zone.identity.name
+                && !checked.contains(hostname)
+        })
+    };
+
     let mut shown = BTreeSet::new();
     for (record, event) in events {
         let Some(family) = event.key.rtype.family() else { continue };
@@ -73,7 +86,7 @@ pub(super) fn remember_hidden_addresses(zone: &ReadableZone, events: &RecordEven
         };
         if event.is_proxied() == Some(true) {
             record.state().note_hidden_address(key, record.name());
-        } else {
+        } else if event.outcome.is_changed() || !is_hidden_by_other_job {
             shown.insert(key);
         }
     }
