@@ -50,6 +50,11 @@ impl Installation {
         installation
     }
 
+    /// Another configuration with the same state directory.
+    pub(super) fn with_same_state(&self, config: &str) -> Self {
+        Self::new(config, Rc::clone(&self.state))
+    }
+
     pub(super) fn write_config(&self, config: &str) {
         let file = self.folder.file("dynflare.toml", config);
         fs::set_permissions(file, Permissions::from_mode(0o600)).expect("an own file");

@@ -98,6 +98,8 @@ async fn addresses_are_found_in_any_text_and_forms_keep_their_values() {
         ("cloudflare:example.org:A:home", "cloudflare:<domain>:A:home"),
         ("*.lab.Example.org, me@example.org.", "*.lab.<domain>, me@<domain>."),
         ("myself.duckdns.org and bücher.example.co.uk", "<domain> and <domain>"),
+        ("/etc/nginx/shop.example.org.conf", "/etc/nginx/shop.<domain>.conf"),
+        ("example.com-le-ssl.conf and nginx.conf", "<domain>.conf and nginx.conf"),
         ("notexample.org in dynflare.toml, e.g. 0.8 s", "<domain> in dynflare.toml, e.g. 0.8 s"),
     ] {
         let code = format!(

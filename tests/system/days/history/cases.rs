@@ -226,9 +226,12 @@ fn a_domain_that_cannot_be_written_has_a_problem_until_the_setting_is_turned_off
         assert!(status.contains("A is not listed; Dynflare has set it to 203.0.113.2"), "{status}");
 
         home.take(&[Begin(ReadOnlyDomain), NewAddresses, Wait(6)]);
+        assert!(!home.command(&["status"]).contains("given up"));
         home.skip_hours(2);
         let status = home.command(&["status"]);
         assert!(status.contains("cannot update the unlisted hostnames of example.com"), "{status}");
+        assert!(status.contains("cause: Dynflare has given up"), "{status}");
+        assert!(status.contains("hint: correct shop.example.com at Cloudflare"), "{status}");
         assert!(!status.contains("does not update"), "{status}");
         assert!(!home.processes.observer.pings.iter().any(|ping| ping.contains("fail")));
 
@@ -249,7 +252,10 @@ fn a_hostname_that_is_left_behind_again_is_in_the_history_without_a_second_messa
             home.skip_hours(2);
             assert!(home.command(&["status"]).contains(UNLISTED));
             if home.processes.daemon(0).is_some() {
-                assert!(home.page("/").contains("banner is-warning"));
+                let page = home.page("/");
+                assert!(page.contains("banner is-warning"));
+                assert!(page.contains("Not all hostnames have your current IP address"));
+                assert!(page.contains("<title>Old IP address"));
             }
             assert_eq!(home.take_alarms(UNLISTED).len(), alarms);
             assert_eq!(home.command(&["history"]).matches("still points to").count(), warnings);
@@ -283,6 +289,60 @@ fn a_refused_hostname_gets_one_alarm_even_if_ipv6_starts_late() {
             status.contains("vpn.example.org AAAA") && !status.contains("cannot tell"),
             "{status}"
         );
+    });
+}
+
+#[test]
+fn a_lost_ipv6_address_ends_its_period_after_the_grace_period() {
+    in_both_operations(Hostnames::DualStack, "", |mut home| {
+        let losses =
+            |home: &HistoryHome| home.installation.history().matches("address-lost").count();
+
+        home.take(&[Wait(5), Begin(Ipv6Loss), Wait(6), End(Ipv6Loss), Wait(6)]);
+        assert_eq!(losses(&home), 0);
+
+        home.take(&[Begin(Ipv6Loss), Wait(25), Restart, Wait(6)]);
+        assert_eq!(losses(&home), 1);
+
+        home.take(&[End(Ipv6Loss), Wait(6)]);
+        let history = home.command(&["history"]);
+        assert_eq!(history.matches("IPv6 address: 2001:db8:1::50").count(), 2, "{history}");
+    });
+}
+
+#[test]
+fn a_listed_alias_adds_no_message_and_no_ping_to_an_outage() {
+    in_both_operations(Hostnames::Ipv4, "", |mut home| {
+        let entries = "records = ['cloudflare:example.org:A:www', ";
+        home.installation.write_config(&home.installation.config().replace("records = [", entries));
+        let alias = FakeRecord::new("CNAME", "www.example.org", &HOME.to_string());
+        home.processes.servers.providers.cloudflare().add_record("example.org", alias);
+
+        home.take(&[Wait(6), Begin(ProviderOutage), CheckNow, End(ProviderOutage), Wait(6)]);
+        assert!(!home.processes.observer.pings.iter().any(|ping| ping.contains("fail")));
+
+        for trouble in [ProviderOutage, FullOutage] {
+            home.take(&[Begin(trouble), CheckNow, Wait(16), End(trouble), Wait(11)]);
+            let events = home.processes.observer.notifications.iter();
+            let mut names = events.map(|event| &event["record"]["name"]);
+            assert!(names.all(|name| name != "www.example.org"), "{trouble:?}");
+            assert_eq!(home.take_alarms(&HOME.to_string()).len(), 1, "{trouble:?}");
+        }
+    });
+}
+
+#[test]
+fn a_cron_line_for_a_proxied_hostname_and_one_for_a_direct_one_leave_the_state_alone() {
+    in_home(Operation::Cron, Hostnames::Ipv4, "", |mut home| {
+        let direct = "cloudflare:example.org:A:home";
+        home.add_second_job(direct);
+        let config = home.installation.config().replace(&format!("{direct:?}, "), "");
+        home.installation.write_config(&config);
+
+        home.take(&[Wait(20)]);
+        let before = home.modification_times()["memory.json"];
+        home.take(&[Wait(20)]);
+        assert_eq!(home.modification_times()["memory.json"], before);
     });
 }
 

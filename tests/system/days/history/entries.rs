@@ -30,6 +30,8 @@ pub(super) struct ShownProblem {
     /// Whether a power cut has ended it. The daemon only knows that time to the hour.
     is_cut: bool,
     outdated: Time,
+    /// Whether that includes a power cut, which the daemon lets start up to an hour early.
+    has_outdated_gap: bool,
 }
 
 impl ShownProblem {
@@ -68,18 +70,19 @@ impl ShownProblem {
         }
 
         let uncertainty = if self.is_cut { HOUR } else { 0 };
-        let matches = |stated: &Range<Time>, seen: Time| {
-            let seen = widen(seen.saturating_sub(uncertainty)..=seen);
+        let matches = |stated: &Range<Time>, seen: Time, excess: Time| {
+            let seen = widen(seen.saturating_sub(uncertainty)..=seen + excess);
             stated.start <= *seen.end() && *seen.start() < stated.end
         };
 
         let duration = line.duration_after(" failed for ").ok_or("no end")?;
-        if !matches(&duration, self.time.end.saturating_sub(line.at)) {
+        if !matches(&duration, self.time.end.saturating_sub(line.at), 0) {
             return Err("a wrong end");
         }
 
         let outdated = line.duration_after("old address for ").unwrap_or(0..1);
-        if self.cause != Cause::UnlistedDomain && !matches(&outdated, self.outdated) {
+        let excess = if self.has_outdated_gap { HOUR } else { 0 };
+        if self.cause != Cause::UnlistedDomain && !matches(&outdated, self.outdated, excess) {
             return Err("a wrong time with an old address");
         }
         Ok(())
@@ -95,16 +98,23 @@ fn widen(times: RangeInclusive<Time>) -> RangeInclusive<Time> {
 pub(super) struct ShownProblems {
     pub(super) ended: Vec<ShownProblem>,
     open: BTreeMap<Cause, ShownProblem>,
-    /// After a power cut, the time of the start, and the problems that have had an entry before.
-    interrupted: Option<(Time, BTreeSet<Cause>)>,
+    /// After a power cut, its time, and the problems that have had an entry before.
+    interrupted: Option<(Range<Time>, BTreeSet<Cause>)>,
     is_outdated: bool,
     last_report: Time,
 }
 
 impl ShownProblems {
     /// `silence` is the first lookup since the last answer.
-    pub(super) fn note_status(&mut self, report: &StatusReport, silence: Option<Time>, now: Time) {
+    pub(super) fn note_status(
+        &mut self,
+        report: &StatusReport,
+        silence: Option<Time>,
+        operation: Operation,
+        now: Time,
+    ) {
         self.advance(now);
+        let was_outdated = self.is_outdated;
         self.is_outdated = report.is_outdated.unwrap_or(self.is_outdated);
 
         let mut causes: BTreeSet<_> = report.causes.iter().copied().collect();
@@ -114,22 +124,45 @@ impl ShownProblems {
         let over: Vec<_> = self.open.keys().copied().filter(|one| !causes.contains(one)).collect();
         self.ended.extend(over.iter().filter_map(|cause| self.open.remove(cause)));
 
-        let (boot, continued) = self.interrupted.take().unwrap_or_default();
+        let (cut, continued) = self.interrupted.take().unwrap_or_default();
         for cause in causes {
+            if !self.open.contains_key(&cause) {
+                self.continue_hidden(cause, operation, now);
+            }
+
             let is_continued = continued.contains(&cause);
+            let has_outdated_gap = is_continued && was_outdated && self.is_outdated;
             let problem = self.open.entry(cause).or_insert(ShownProblem {
                 cause,
-                time: if is_continued { boot..now } else { now..now },
+                time: if is_continued { cut.end..now } else { now..now },
                 silence: silence.filter(|_| cause == Cause::Line),
                 last_check: now,
                 checks: 0,
                 has_alarm: is_continued,
                 is_cut: false,
-                outdated: 0,
+                outdated: if has_outdated_gap { now - cut.start } else { 0 },
+                has_outdated_gap,
             });
             problem.last_check = now;
             problem.checks += 1;
         }
+    }
+
+    /// Opens a problem again if only a brief one has been between its end and its return.
+    fn continue_hidden(&mut self, cause: Cause, operation: Operation, now: Time) {
+        let [.., earlier, between] = &self.ended[..] else { return };
+        let was_hidden = earlier.cause == cause
+            && between.time == (earlier.time.end..now)
+            && between.needs_entry(operation) == Some(false);
+        if !was_hidden {
+            return;
+        }
+
+        let outdated_meanwhile = between.outdated;
+        let mut problem = self.ended.remove(self.ended.len() - 2);
+        problem.time.end = now;
+        problem.outdated += outdated_meanwhile;
+        self.open.insert(cause, problem);
     }
 
     /// Notes an alarm or a warning with this cause.
@@ -146,7 +179,7 @@ impl ShownProblems {
 
         let open = std::mem::take(&mut self.open).into_values();
         let cut: Vec<_> = open.map(|problem| ShownProblem { is_cut: true, ..problem }).collect();
-        self.interrupted = Some((time.end, cut.iter().map(|problem| problem.cause).collect()));
+        self.interrupted = Some((time.clone(), cut.iter().map(|problem| problem.cause).collect()));
         self.ended.extend(cut);
     }
 

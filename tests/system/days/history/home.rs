@@ -52,6 +52,8 @@ pub(super) struct HomeOptions<'a> {
 pub(super) struct HistoryHome<'a> {
     options: &'a HomeOptions<'a>,
     pub(super) installation: Rc<Installation>,
+    /// The job of the second cron line.
+    pub(super) second_job: Option<Installation>,
     pub(super) processes: DayProcesses<HistoryReferee>,
     /// Further lines of the configuration, before its tables.
     settings: String,
@@ -69,14 +71,15 @@ pub(super) struct HistoryHome<'a> {
 }
 
 impl<'a> HistoryHome<'a> {
-    pub(super) fn run(options: &HomeOptions, steps: &[Step]) -> DayOutcome {
+    /// `suite` is a part of the transcript's name.
+    pub(super) fn run(suite: &str, options: &HomeOptions, steps: &[Step]) -> DayOutcome {
         options.lab.enter(LabHost::HOME, || {
             let mut home = HistoryHome::new(options, "update_unlisted = true");
             home.is_watched = true;
             let result = catch_unwind(AssertUnwindSafe(|| home.live_through(steps)));
 
             let HomeOptions { hostnames, seed, operation, .. } = options;
-            let name = format!("history-{hostnames:?}-{seed}-{operation:?}");
+            let name = format!("{suite}-{hostnames:?}-{seed}-{operation:?}");
             write_transcript(&name, &home.processes.servers, [&*home.installation]);
 
             let mut outcome = home.processes.observer.finish();
@@ -98,6 +101,7 @@ impl<'a> HistoryHome<'a> {
         let mut home = Self {
             options,
             installation: Rc::new(Installation::new("", Rc::new(Folder::new()))),
+            second_job: None,
             processes: DayProcesses::new(servers, HistoryReferee::new(options.operation)),
             settings: settings.to_owned(),
             troubles: BTreeSet::new(),
@@ -166,7 +170,25 @@ impl<'a> HistoryHome<'a> {
             }
             Step::CheckNow => self.check_now(),
             Step::Diagnose => self.diagnose(),
+            Step::Task(ttl) => {
+                self.command(&["set", &HOME.to_string(), &format!("ttl={ttl}"), "--yes"]);
+                self.read_status();
+            }
+            Step::SecondCronLine => self.add_second_job("cloudflare:example.org:A:office"),
         }
+    }
+
+    /// The job has no notifications, and a daemon has no such neighbour.
+    pub(super) fn add_second_job(&mut self, entry: &str) {
+        if self.options.operation == Operation::Daemon {
+            return;
+        }
+
+        let own = ["records = ", "notify.", "update_unlisted"];
+        let config = self.installation.config();
+        let shared = config.lines().filter(|line| !own.iter().any(|key| line.starts_with(key)));
+        let config = format!("records = ['{entry}']\n{}", shared.collect::<Vec<_>>().join("\n"));
+        self.second_job = Some(self.installation.with_same_state(&config));
     }
 
     fn set_trouble(&mut self, trouble: Trouble, is_present: bool) {
@@ -353,6 +375,12 @@ impl<'a> HistoryHome<'a> {
     fn update(&mut self, arguments: &[&str]) {
         self.processes.wait_for_end(self.start(arguments));
         self.read_status();
+
+        if let Some(job) = &self.second_job {
+            let HomeOptions { program, lab, seed, .. } = self.options;
+            let run = program.start(lab, job, arguments, self.processes.now, *seed);
+            self.processes.wait_for_end(run);
+        }
     }
 
     fn read_status(&mut self) {

@@ -109,7 +109,7 @@ impl HistoryReferee {
     /// Notes the output of `dynflare status` after a check.
     pub(super) fn note_status(&mut self, now: Time, status: &str) {
         let Some(report) = StatusReport::parse(status) else { return };
-        self.problems.note_status(&report, self.silence, now);
+        self.problems.note_status(&report, self.silence, self.operation, now);
         for cause in self.new_alarms.drain(..) {
             self.problems.note_alarm(cause);
         }

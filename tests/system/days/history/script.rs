@@ -3,7 +3,7 @@
 use crate::days::accounts::{Account, Name};
 use Step::{
     Begin, CheckNow, CorrectListed, CorrectUnlisted, Diagnose, End, NewAddresses, Overwrite, Pause,
-    PowerCut, Rest, Restart, Wait,
+    PowerCut, Rest, Restart, SecondCronLine, Task, Wait,
 };
 use Trouble::{FullOutage, Ipv4Outage, Ipv6Loss, ProviderOutage, ReadOnlyDomain, RevokedToken};
 use dynflare_core::address::Family;
@@ -80,6 +80,10 @@ pub(super) enum Step {
     CheckNow,
     /// The user checks the port of each hostname.
     Diagnose,
+    /// The user gives [`HOME`] this TTL with `dynflare set`.
+    Task(u32),
+    /// From now on, cron also runs a job for another hostname, with the same state directory.
+    SecondCronLine,
 }
 
 /// Each kind of episode once, in a random order.
@@ -112,6 +116,28 @@ pub(super) fn random_day(seed: u64, hostnames: Hostnames) -> Vec<Step> {
         ]);
     }
 
+    in_random_order(episodes, random)
+}
+
+/// Troubles that interrupt each other, with tasks and power cuts in between. In the second half of
+/// the day, two cron lines share them.
+pub(super) fn mixed_day(seed: u64) -> Vec<Step> {
+    let random = &mut Random::new(seed);
+
+    let one_job = vec![short_drop(random), outdated_power_cut(random), repair_by_task(random)];
+    let two_jobs = vec![
+        short_drop(random),
+        chain(random, [FullOutage, ProviderOutage]),
+        vec![NewAddresses, Task(600)],
+    ];
+
+    let mut steps = in_random_order(one_job, random);
+    steps.extend([SecondCronLine, Wait(6)]);
+    steps.extend(in_random_order(two_jobs, random));
+    steps
+}
+
+fn in_random_order(mut episodes: Vec<Vec<Step>>, random: &mut Random) -> Vec<Step> {
     episodes.sort_by_cached_key(|_| random.below(1000));
     episodes.into_iter().flat_map(|steps| steps.into_iter().chain([Wait(11), Rest])).collect()
 }
@@ -172,6 +198,26 @@ fn power_cut(random: &mut Random) -> Vec<Step> {
         return vec![cut, NewAddresses];
     }
     [begin(trouble), vec![Wait(16), cut, Wait(11), End(trouble)]].concat()
+}
+
+/// The token is dead and the address has changed when the power is cut.
+fn outdated_power_cut(random: &mut Random) -> Vec<Step> {
+    let cut = PowerCut(pick(random, [9, 24]));
+    [begin(RevokedToken), vec![Wait(6), cut, Wait(6), End(RevokedToken)]].concat()
+}
+
+/// The line drops for a single check while the provider fails.
+fn short_drop(random: &mut Random) -> Vec<Step> {
+    let mut steps = begin(ProviderOutage);
+    steps.extend([Wait(17), Begin(FullOutage), CheckNow, Wait(1), End(FullOutage)]);
+    steps.extend([Wait(pick(random, [6, 16])), End(ProviderOutage)]);
+    steps
+}
+
+/// A task is the first to find that a trouble is over.
+fn repair_by_task(random: &mut Random) -> Vec<Step> {
+    let trouble = pick(random, [FullOutage, ProviderOutage]);
+    [begin(trouble), vec![Wait(17), End(trouble), Task(120)]].concat()
 }
 
 fn read_only_domain() -> Vec<Step> {
