@@ -300,3 +300,29 @@ fn two_jobs_with_different_sources_only_have_their_own_changes() {
         ]
     );
 }
+
+#[test]
+fn a_lost_address_ends_its_period_and_has_no_entry() {
+    let at = Timestamp::from_secs;
+    let lost = HistoryEventDetails::AddressLost { address: "2001:db8::1".parse().expect("valid") };
+    let events = [address(at(100), None, "2001:db8::1"), HistoryEvent::new(at(200), None, lost)];
+
+    let status = DaemonStatus::default();
+    let entries = history_entries(&events, &status, EntryScope::All, NOW);
+    let [HistoryEntry::Address(period)] = &entries[..] else { panic!("{:?}", lines(&events)) };
+    assert_eq!((period.start, period.end), (at(100), Some(at(200))));
+}
+
+#[test]
+fn a_clock_that_was_ahead_leaves_no_gap() {
+    let since = Timestamp::from_secs(100);
+    let gap = |end| HistoryEvent::new(end, None, HistoryEventDetails::Gap { since });
+    let count = |events: &[HistoryEvent], now| {
+        history_entries(events, &DaemonStatus::default(), EntryScope::All, now).len()
+    };
+    let ahead = since.plus(9 * 3600);
+
+    assert_eq!(count(&[gap(ahead)], ahead), 1);
+    assert_eq!(count(&[gap(ahead)], since.plus(60)), 0, "it ends in the future");
+    assert_eq!(count(&[gap(ahead), gap(since.plus(60))], ahead), 0, "it was corrected");
+}
