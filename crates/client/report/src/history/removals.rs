@@ -22,6 +22,7 @@ impl TaskRemovals {
         }
     }
 
+    /// Whether this is one of them.
     pub fn contains(&self, record: &RecordIdentity) -> bool {
         self.0.contains(record)
     }
