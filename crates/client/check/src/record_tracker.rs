@@ -29,6 +29,7 @@ use dynflare_core::saved_state::{RecordDetails, RecordWarning, SavedState};
 use dynflare_core::scheduler::{AttemptOutcome, WaitOutcome};
 use dynflare_engine::round::ManagedRecord;
 use dynflare_messages::clean::Cleaner;
+use dynflare_messages::explanation::Explanation;
 use dynflare_report::cause::explain;
 use dynflare_report::event::{KnowledgeOrigin, OutcomeSeverity, RecordEvent, RecordOutcome};
 use dynflare_report::existing_names::reason_of_hostname;
@@ -341,11 +342,31 @@ impl RecordTracker {
             .iter()
             .filter_map(|warning| known.iter().find(|one| one.cause == warning.cause));
         self.status.explanations = of_warnings.cloned().chain(explanation).collect();
+        self.keep_explanations_of_problems(known, &record_key, state);
 
         let warning = |RecordWarning { cause, hint, .. }| HistoryEventDetails::warning(cause, hint);
         news.into_iter()
             .map(|news| HistoryEvent::new(now, self.status.record.clone(), warning(news)))
             .collect()
+    }
+
+    /// A saved hint has no action. If the line goes down while the token is dead, the token's card
+    /// must keep its button.
+    fn keep_explanations_of_problems(
+        &mut self,
+        earlier: Vec<Explanation>,
+        key: &AccountRrSetKey,
+        state: &SavedState,
+    ) {
+        let problems = state.problems();
+        for explanation in earlier {
+            let mut open = problems.of_record(key).filter_map(|key| problems.get(key));
+            if open.any(|problem| problem.text.cause == explanation.cause)
+                && self.status.short_cause(&explanation.cause).is_none()
+            {
+                self.status.explanations.push(explanation);
+            }
+        }
     }
 
     /// Notes whether the record is outdated, and what follows from that for monitors.

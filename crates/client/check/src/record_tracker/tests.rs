@@ -1,16 +1,21 @@
 //! The status of a record after a series of results.
 
 use super::*;
+use crate::saved_health::health;
 use dynflare_core::Timestamp;
 use dynflare_core::decision::dns_rule::{DnsFacts, DnsObservation, DnsProvider};
 use dynflare_core::desired::{OwnerMark, RecordTemplate};
+use dynflare_core::failure::problem::ProblemKey;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSet, RrSetKey};
 use dynflare_core::saved_state::dns_finding::{DnsAnswers, DnsObstacle};
+use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_report::event::ApplyProgress;
 use dynflare_report::event::DnsKnowledge;
-use dynflare_report::status::{Confirmation, ConfirmationState, RecordCondition};
+use dynflare_report::status::{
+    Confirmation, ConfirmationState, DaemonStatus, ProblemStatus, RecordCondition,
+};
 
 pub(crate) fn unchanged() -> RecordEvent {
     let key =
@@ -206,4 +211,34 @@ fn a_warning_is_shown_again_once_a_slow_provider_has_answered() {
     tracker.status.unanswered = Some(Timestamp::from_secs(90));
     note(&mut tracker, &mut state, &event);
     assert_eq!(tracker.complete_status().warnings, [warning]);
+}
+
+#[test]
+fn a_problem_keeps_the_action_of_its_hint_while_another_one_is_found() {
+    let (mut tracker, mut state) = (RecordTracker::default(), SavedState::default());
+    let action = HintAction::LogIn("account".to_owned());
+    let hint = Hint::from("log in").with_action(action.clone());
+    let token = Explanation::new("the token is dead", hint);
+
+    let key = ProblemKey::Fault { account: "account".to_owned(), class: FaultClass::Denied };
+    let problems = &mut health(&mut state).problems;
+    problems.join(&unchanged().account_rrset_key(), &key, (&token).into(), Timestamp::EPOCH);
+    problems.note_reported(&key);
+    tracker.status.explanations.push(token);
+
+    let fault = Fault::new(FaultClass::Unavailable, "no connection");
+    let outcome = RecordOutcome::Failed(fault, ApplyProgress::Nothing);
+    for _ in 0..2 {
+        note(&mut tracker, &mut state, &RecordEvent { outcome: outcome.clone(), ..unchanged() });
+    }
+
+    let problem_keys = vec![ProblemKey::Connection { uplink: None }, key.clone()];
+    let status = DaemonStatus {
+        records: vec![RecordStatus { problem_keys, ..tracker.complete_status() }],
+        open_problems: ProblemStatus::list(state.problems()),
+        ..DaemonStatus::default()
+    };
+    let shown = status.current_problems().into_iter().find(|one| one.key == Some(&key));
+    let hint = shown.and_then(|mut one| one.causes.remove(0).explanation.hint);
+    assert_eq!(hint.as_ref().and_then(Hint::action), Some(&action));
 }

@@ -181,7 +181,7 @@ fn collect<'a>(
         matches!(key, Some(ProblemKey::Connection { .. } | ProblemKey::ProviderOutage { .. }));
     let causes = match saved {
         Some(saved) if has_one_cause || findings.is_empty() => {
-            vec![saved_cause(saved, &findings, records.clone())]
+            vec![saved_cause(saved, records.clone())]
         }
         Some(_) | None => distinct_causes(&findings),
     };
@@ -200,14 +200,10 @@ fn usual_severity(key: &ProblemKey) -> ProblemSeverity {
     }
 }
 
-/// The saved words. A record with the same cause has them, too, and also the hint's action.
-fn saved_cause<'a>(
-    saved: &OpenProblem,
-    findings: &[(&RecordStatus, &Finding)],
-    records: Vec<&'a RecordStatus>,
-) -> SharedCause<'a> {
+/// The saved words. A record that has had the same cause has them, too, and also the hint's action.
+fn saved_cause<'a>(saved: &OpenProblem, records: Vec<&'a RecordStatus>) -> SharedCause<'a> {
     let mut explanation = Explanation::from(&saved.text);
-    let mut own = findings.iter().map(|(_, finding)| &finding.explanation);
+    let mut own = records.iter().flat_map(|record| &record.explanations);
     let has_action = |one: &Explanation| one.hint.as_ref().and_then(Hint::action).is_some();
     if let Some(same) = own.find(|one| one.cause == explanation.cause && has_action(one)) {
         explanation.hint.clone_from(&same.hint);
