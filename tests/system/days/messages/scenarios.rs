@@ -215,7 +215,7 @@ fn a_further_address_gets_a_lasting_note_and_no_message() {
     });
 }
 
-/// Continues with the state that version 0.12.0 has saved in this home, after it has sent its
+/// Continues with the state that an earlier version has saved in this home, after it has sent its
 /// alarm about a dead token. The referee has not seen that part of the day, and cannot judge.
 fn run_after_upgrade(sample: &str, script: impl Fn(&mut MessageHome) + Sync) {
     run_day(
@@ -236,18 +236,22 @@ fn run_after_upgrade(sample: &str, script: impl Fn(&mut MessageHome) + Sync) {
     );
 }
 
+/// Version 0.12.0 has saved the first sample, and version 0.15.0 the second one.
 #[test]
 fn an_upgrade_repeats_no_alarm_about_an_unpublished_address() {
-    run_after_upgrade("new-address", |home| {
-        home.live_through(&NEW_ADDRESSES, 20 * MINUTE);
-        home.live_through(&[Restart], 20 * MINUTE);
-        assert_messages(home, &[]);
+    for sample in ["new-address", "open-problem"] {
+        run_after_upgrade(sample, |home| {
+            home.live_through(&NEW_ADDRESSES, 20 * MINUTE);
+            home.live_through(&[Restart], 20 * MINUTE);
+            assert_messages(home, &[]);
 
-        home.live_through(&[NewAddress(V4)], 20 * MINUTE);
-        assert_messages(home, &["unpublished"]);
-    });
+            home.live_through(&[NewAddress(V4)], 20 * MINUTE);
+            assert_messages(home, &["unpublished"]);
+        });
+    }
 }
 
+/// Version 0.12.0 has saved the sample.
 #[test]
 fn after_an_upgrade_a_harmless_failure_only_causes_an_alarm_when_the_address_changes() {
     run_after_upgrade("same-address", |home| {
