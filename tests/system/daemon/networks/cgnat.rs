@@ -22,8 +22,8 @@ fn start_daemon(world: &DaemonNetwork) -> TestProcess {
     daemon
 }
 
-#[test]
-fn a_router_with_a_shared_address_gives_a_note_until_the_user_ends_it() {
+#[dynflare_testkit::test]
+async fn a_router_with_a_shared_address_gives_a_note_until_the_user_ends_it() {
     let Some(world) = DaemonNetwork::with_topology(LabTopology::CarrierGrade) else { return };
     let Some(_router) = Miniupnpd::start(&world.lab) else { return };
     let daemon = start_daemon(&world);
@@ -57,8 +57,8 @@ fn assert_no_note(topology: LabTopology, prepare: impl Fn(&DaemonNetwork) -> Opt
     );
 }
 
-#[test]
-fn a_second_router_gives_no_note() {
+#[dynflare_testkit::test]
+async fn a_second_router_gives_no_note() {
     assert_no_note(LabTopology::CarrierGrade, |world| {
         // The router reports the first address of its interface.
         world.lab.ip(
@@ -72,16 +72,16 @@ fn a_second_router_gives_no_note() {
     });
 }
 
-#[test]
-fn a_pod_with_a_shared_address_gives_no_note() {
+#[dynflare_testkit::test]
+async fn a_pod_with_a_shared_address_gives_no_note() {
     assert_no_note(LabTopology::Plain, |world| {
         world.lab.ip(LabHost::HOME, "addr add 100.64.0.5/24 dev lan0");
         None
     });
 }
 
-#[test]
-fn tailscale_gives_no_note() {
+#[dynflare_testkit::test]
+async fn tailscale_gives_no_note() {
     assert_no_note(LabTopology::Plain, |world| {
         world.lab.add_tailscale();
         Miniupnpd::start(&world.lab)

@@ -174,7 +174,10 @@ impl<'a> HistoryHome<'a> {
                 self.command(&["set", &HOME.to_string(), &format!("ttl={ttl}"), "--yes"]);
                 self.read_status();
             }
-            Step::SecondCronLine => self.add_second_job("cloudflare:example.org:A:office"),
+            // The name server does not know this hostname.
+            Step::SecondCronLine => {
+                self.add_second_job("cloudflare:example.org:A:office?confirm=false");
+            }
         }
     }
 
