@@ -2,8 +2,8 @@
 
 use dynflare_config::Settings;
 use dynflare_core::address::Family;
-use dynflare_net::Network;
 use dynflare_net::connection::local_address::is_in_local_network;
+use dynflare_net::{ConnectionRoute, Network};
 use dynflare_report::detection::DetectionReport;
 use dynflare_report::nat;
 use dynflare_source::router::events::RouterEventMode;
@@ -29,6 +29,24 @@ pub fn ask_router_briefly(
                 router::query_forwarding(&network, None, BRIEF_TIME).await.external
             }
         }
+    }
+}
+
+/// The same, but a router that reports no address is also asked with PCP. miniupnpd only names a
+/// shared address when it refuses a port mapping. If a router grants one, it is deleted at once.
+pub(crate) fn ask_for_shared_address(
+    settings: &Settings,
+    network: Network,
+) -> impl Future<Output = Option<IpAddr>> + Send + use<> {
+    let answer = ask_router_briefly(settings, network.clone());
+    async move {
+        let address = answer.await?;
+        if !address.is_unspecified() {
+            return Some(address);
+        }
+
+        let route = ConnectionRoute::for_family(Family::V4);
+        router::query_router(&network, route, BRIEF_TIME).await.external
     }
 }
 

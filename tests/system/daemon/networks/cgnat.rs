@@ -22,7 +22,7 @@ fn start_daemon(world: &DaemonNetwork) -> TestProcess {
     daemon
 }
 
-#[dynflare_testkit::test]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_router_with_a_shared_address_gives_a_note_until_the_user_ends_it() {
     let Some(world) = DaemonNetwork::with_topology(LabTopology::CarrierGrade) else { return };
     let Some(_router) = Miniupnpd::start(&world.lab) else { return };
@@ -44,11 +44,11 @@ fn assert_no_note(topology: LabTopology, prepare: impl Fn(&DaemonNetwork) -> Opt
     let _router = prepare(&world);
     let daemon = start_daemon(&world);
 
-    // The daemon gives the router 1.5 seconds.
+    // The daemon asks up to two questions, and gives each 1.5 seconds.
     let asked = status(&world)["at"].as_u64().expect("a time");
     wait_until_blocking("the router has had its time", || {
         world.command(&["kick"], &config(&world), 0);
-        status(&world)["round"]["at"].as_u64() > Some(asked + 3)
+        status(&world)["round"]["at"].as_u64() > Some(asked + 4)
     });
     assert!(
         status(&world)["cgnat"].is_null() && !daemon.log().contains("CGNAT"),
@@ -57,7 +57,7 @@ fn assert_no_note(topology: LabTopology, prepare: impl Fn(&DaemonNetwork) -> Opt
     );
 }
 
-#[dynflare_testkit::test]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_second_router_gives_no_note() {
     assert_no_note(LabTopology::CarrierGrade, |world| {
         // The router reports the first address of its interface.
@@ -68,11 +68,13 @@ async fn a_second_router_gives_no_note() {
              addr add 100.64.9.2/24 dev wan0
              route replace default via 100.64.9.1",
         );
-        Miniupnpd::start(&world.lab)
+        let router = Miniupnpd::start(&world.lab)?;
+        router.process.logs_blocking("private IP address 192.168.1.2");
+        Some(router)
     });
 }
 
-#[dynflare_testkit::test]
+#[dynflare_testkit::test(multi_thread)]
 async fn a_pod_with_a_shared_address_gives_no_note() {
     assert_no_note(LabTopology::Plain, |world| {
         world.lab.ip(LabHost::HOME, "addr add 100.64.0.5/24 dev lan0");
@@ -80,7 +82,7 @@ async fn a_pod_with_a_shared_address_gives_no_note() {
     });
 }
 
-#[dynflare_testkit::test]
+#[dynflare_testkit::test(multi_thread)]
 async fn tailscale_gives_no_note() {
     assert_no_note(LabTopology::Plain, |world| {
         world.lab.add_tailscale();

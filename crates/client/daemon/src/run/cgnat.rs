@@ -5,7 +5,9 @@
 //! shows a note if the router has a shared one. The machine's own address does not count, because
 //! pods, cloud servers and Tailscale use the same range.
 
-use crate::nat_facts::{ask_router_briefly, has_answer_from_internet, has_public_ipv6_interface};
+use crate::nat_facts::{
+    ask_for_shared_address, has_answer_from_internet, has_public_ipv6_interface,
+};
 use crate::run::{BackgroundOutcome, Daemon};
 use crate::trigger::RouterEventMode;
 use dynflare_core::address::Family;
@@ -39,7 +41,7 @@ impl Daemon {
         }
 
         self.cgnat_question = Some(public);
-        let answer = ask_router_briefly(&self.settings, self.setup.network().clone());
+        let answer = ask_for_shared_address(&self.settings, self.setup.network().clone());
         self.background.spawn(async move {
             let note = match answer.await {
                 Some(router) => CgnatNote::find(router, public, has_public_ipv6_interface().await),
