@@ -69,7 +69,8 @@ async fn a_second_router_gives_no_note() {
              route replace default via 100.64.9.1",
         );
         let router = Miniupnpd::start(&world.lab)?;
-        router.process.logs_blocking("private IP address 192.168.1.2");
+        let log = router.process.log();
+        assert!(log.contains("private IP address 192.168.1.2"), "{log}");
         Some(router)
     });
 }
