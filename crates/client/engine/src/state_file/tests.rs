@@ -22,6 +22,11 @@ use tempfile::TempDir;
 mod format;
 mod idle;
 
+#[expect(clippy::disallowed_methods, reason = "the test stands in for the crate `check`")]
+fn incidents(state: &mut SavedState) -> &mut incident::Incidents {
+    &mut state.health_mut().incidents
+}
+
 fn state_path(directory: &TempDir) -> PathBuf {
     directory.path().join("memory.json")
 }
@@ -95,9 +100,12 @@ fn remembered() -> SavedState {
         known: incident::SentNotification::Failing,
         ..Incident::begin(Timestamp::from_secs(1_800_000_020))
     };
-    #[expect(clippy::disallowed_methods, reason = "the test stands in for the crate `check`")]
-    let incidents = &mut saved_state.health_mut().incidents;
-    incidents.note(&place(), incident, "it was refused", Timestamp::from_secs(1_800_000_080));
+    incidents(&mut saved_state).note(
+        &place(),
+        incident,
+        "it was refused",
+        Timestamp::from_secs(1_800_000_080),
+    );
     saved_state
         .notices
         .put("everybody can read it".to_owned(), Timestamp::from_secs(1_800_000_000));

@@ -32,8 +32,8 @@ impl HistoryEntry<'_> {
     }
 }
 
-/// Describes a gap next to its start. That is the last sign of life, which can be an hour before the
-/// daemon has really stopped.
+/// Describes a gap next to its start. That is the last sign of life, which can be an hour before
+/// the daemon has really stopped.
 pub fn describe_gap(time: &Range<Timestamp>) -> String {
     let duration = format_rounded_duration(time.end.since(time.start));
     format!("Dynflare was last seen running at this time, and ran again {duration} later")

@@ -60,8 +60,9 @@ impl DaemonProblem {
         let ProblemText { mut cause, mut hint, .. } = problem.text.clone();
         let names = join_some(&Vec::from_iter(&problem.hostnames));
         if problem.is_given_up {
-            cause = "Dynflare has given up, because the update failed after your IP address had changed"
-                .to_owned();
+            cause = "Dynflare has given up, because the update failed after your IP address had \
+                     changed"
+                .into();
             hint = Some(format!(
                 "correct {names} at Cloudflare; `dynflare history` shows the earlier error"
             ));

@@ -57,8 +57,8 @@ pub(super) fn remember_hidden_addresses(zone: &ReadableZone, events: &RecordEven
         return;
     }
 
-    // A direct hostname that another job updates has not just shown the address. If each of its runs
-    // said so, the two jobs would undo each other's note forever.
+    // One cron line may have a proxied hostname, and another a direct one. If every run of the
+    // second said that the address is shown, the two would undo each other's note forever.
     let checked: BTreeSet<_> = events.values().map(|event| &event.key.name).collect();
     let is_hidden_by_other_job = {
         let state = zone.context.state();

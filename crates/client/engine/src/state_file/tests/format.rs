@@ -138,8 +138,7 @@ fn complete() -> SavedState {
             cause: format!("told {word}"),
             ..IncidentEntry::default()
         };
-        saved_state
-            .incidents
+        incidents(&mut saved_state)
             .put(place("home", &format!("{word}.example.org"), RecordType::A), error);
     }
 
@@ -234,7 +233,7 @@ fn absent_values_are_read_in_every_form() {
         times: 2,
         ..IncidentEntry::default()
     };
-    expected.incidents.put(place("home", "null.example.org", RecordType::A), error);
+    incidents(&mut expected).put(place("home", "null.example.org", RecordType::A), error);
     assert_eq!(parse(json.as_bytes()).expect("a memory"), expected);
 }
 

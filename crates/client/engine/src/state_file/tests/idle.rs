@@ -43,11 +43,6 @@ fn home() -> AccountRrSetKey {
     }
 }
 
-#[expect(clippy::disallowed_methods, reason = "the test stands in for the crate `check`")]
-fn incidents(state: &mut SavedState) -> &mut Incidents {
-    &mut state.health_mut().incidents
-}
-
 /// Notes a failure. The user is notified of the third one.
 fn fail(state: &mut SavedState, cause: &str, now: Timestamp) {
     let times = state.incidents().of(&home()).map_or(1, |entry| entry.times + 1);
