@@ -30,7 +30,7 @@ pub struct OpenProblem {
     /// Why it is over, unless it still has records. Each check that sees it clears this.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub end: Option<ProblemEnd>,
-    /// Whether Dynflare no longer tries to update its hostnames, so that its cause may be long gone.
+    /// Whether Dynflare no longer tries to update its hostnames. Its cause may then be long gone.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub is_given_up: bool,
     /// Whether its records have only left it because another failure hides it, so that it may
