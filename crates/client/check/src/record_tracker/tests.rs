@@ -3,6 +3,7 @@
 use super::*;
 use crate::saved_health::health;
 use dynflare_core::Timestamp;
+use dynflare_core::address::Family;
 use dynflare_core::decision::dns_rule::{DnsFacts, DnsObservation, DnsProvider};
 use dynflare_core::desired::{OwnerMark, RecordTemplate};
 use dynflare_core::failure::problem::ProblemKey;
@@ -11,6 +12,7 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSet, RrSetKey};
 use dynflare_core::saved_state::dns_finding::{DnsAnswers, DnsObstacle};
 use dynflare_messages::hint::{Hint, HintAction};
+use dynflare_messages::record::Ipv6Remedy;
 use dynflare_report::event::ApplyProgress;
 use dynflare_report::event::DnsKnowledge;
 use dynflare_report::status::{
@@ -241,4 +243,22 @@ fn a_problem_keeps_the_action_of_its_hint_while_another_one_is_found() {
     let shown = status.current_problems().into_iter().find(|one| one.key == Some(&key));
     let hint = shown.and_then(|mut one| one.causes.remove(0).explanation.hint);
     assert_eq!(hint.as_ref().and_then(Hint::action), Some(&action));
+}
+
+#[test]
+fn behind_cgnat_no_hint_advises_publishing_only_ipv4() {
+    let kept = RecordOutcome::LeftOver(Family::V6, vec!["2001:db8::1".into()], GraceState::Already);
+
+    for outcome in [kept, RecordOutcome::NotAgreed(Family::V6)] {
+        for is_behind_cgnat in [false, true] {
+            let mut event = RecordEvent { outcome: outcome.clone(), desired: None, ..unchanged() };
+            event.entry.ipv6_remedy = Some(Ipv6Remedy::ChangeVariable("change it".to_owned()));
+            event.entry.is_behind_cgnat = is_behind_cgnat;
+
+            let mut tracker = RecordTracker::default();
+            note(&mut tracker, &mut SavedState::default(), &event);
+            let hint = tracker.status.hint.expect("a hint");
+            assert_eq!(hint.contains("only IPv4"), !is_behind_cgnat, "{hint}");
+        }
+    }
 }

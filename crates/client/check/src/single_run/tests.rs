@@ -19,6 +19,7 @@ use dynflare_report::event::{ApplyProgress, RecordOutcome};
 use dynflare_report::event::{ProviderFacts, ReadableFacts};
 use dynflare_report::history_event::{HistoryEventDetails, ProblemEnd};
 use dynflare_report::status::{FailureImpact, RecordCondition};
+use itertools::Itertools as _;
 use std::path::Path;
 use strum::VariantArray as _;
 
