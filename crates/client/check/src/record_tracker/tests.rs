@@ -252,13 +252,14 @@ fn behind_cgnat_no_hint_advises_publishing_only_ipv4() {
     for outcome in [kept, RecordOutcome::NotAgreed(Family::V6)] {
         for is_behind_cgnat in [false, true] {
             let mut event = RecordEvent { outcome: outcome.clone(), desired: None, ..unchanged() };
-            event.entry.ipv6_remedy = Some(Ipv6Remedy::ChangeVariable("change it".to_owned()));
+            event.entry.ipv6_remedy = Some(Ipv6Remedy::JoinEntries);
+            event.entry.is_in_file = true;
             event.entry.is_behind_cgnat = is_behind_cgnat;
 
             let mut tracker = RecordTracker::default();
             note(&mut tracker, &mut SavedState::default(), &event);
             let hint = tracker.status.hint.expect("a hint");
-            assert_eq!(hint.contains("only IPv4"), !is_behind_cgnat, "{hint}");
+            assert_eq!(hint.contains("type=A"), !is_behind_cgnat, "{hint}");
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Tests the format of `memory.json`, version 1, with every field.
 
 use super::super::{StateFileParseError, parse, render};
+use super::incidents;
 use dynflare_core::Timestamp;
 use dynflare_core::address::Family;
 use dynflare_core::desired::record_policy::Absence;
