@@ -164,13 +164,14 @@ fn container_without_ipv6() -> Option<String> {
     Some(after_alarm(home))
 }
 
-/// Only the router knows this, and the daemon does not ask it.
+/// Only the router knows this.
 fn carrier_grade_nat() -> Option<String> {
     let mut home = new_home(CarrierGradeNat, Direct)?;
     let _router = Miniupnpd::start(&home.lab)?;
     let _app = home.lab.listen(LabHost::HOME, "0.0.0.0:443");
     home.set_record("cloudflare:example.org:A:home");
     home.add_name();
+    home.wait_until("the router has answered", || home.get("/status").text().contains("cgnat"));
 
     let doctor = transcript(&home, &["doctor", "home.example.org:443"]);
     Some(format!("{}\n{doctor}", reports(&home)))

@@ -94,8 +94,7 @@ impl CgnatNote {
         }
 
         let message = format!(
-            "visitors probably cannot connect over IPv4, because your Internet provider has given \
-             your router the shared address {router} (CGNAT)"
+            "visitors probably cannot connect over IPv4: your router has the CGNAT address {router}"
         );
         let dismissal = "if visitors can connect, set `router_events = \"off\"` to end this note";
         Some(Self { router, message, hint: format!("{}; {dismissal}", report.advice()?) })
