@@ -147,7 +147,12 @@ async fn the_timeline_and_the_history_show_the_same_three_bad_days() {
         "Updates failed for 45 minutes.",
     ];
 
-    for (path, list) in [("", ".incidents"), ("history", ".events")] {
+    let pages = [
+        ("", ".incidents", "Dynflare was not running for about 3 days"),
+        ("history", ".events", "last seen running at this time, and ran again 3 days later"),
+    ];
+
+    for (path, list, gap) in pages {
         for width in [390, 1280] {
             browser.open(&(stage.url() + path), json!({ "width": width })).await;
             browser.picture(&format!("bad-days{path}-{width}")).await;
@@ -157,7 +162,7 @@ async fn the_timeline_and_the_history_show_the_same_three_bad_days() {
             assert!(text.contains("This machine cannot reach the Internet."), "{text}");
             assert_eq!(text.matches("had an old address for 26 minutes.").count(), 2, "{text}");
             let page = browser.text("main").await.concat();
-            assert!(page.contains("Dynflare was not running for about 3 days"), "{page}");
+            assert!(page.contains(gap), "{page}");
 
             let page_width = browser.evaluate("document.documentElement.scrollWidth").await;
             assert!(page_width.as_u64() <= Some(width), "{path} {width}: {page_width}");
