@@ -73,7 +73,7 @@ async fn refuses_to_reveal_a_hidden_address_until_the_record_is_created_by_hand(
 
     for (name, is_proxied) in [("site.example.org", true), ("vpn.example.org", false)] {
         assert_eq!(send(name, "203.0.113.7"), "!yours");
-        assert!(cloudflare.contents("example.org", name, "A").is_empty());
+        assert_eq!(cloudflare.contents("example.org", name, "A"), [""; 0]);
 
         let record = FakeRecord { proxied: is_proxied, ..FakeRecord::new("A", name, "1.1.1.1") };
         cloudflare.add_record("example.org", record);

@@ -72,7 +72,7 @@ fn add_apps(lab: &mut Homelab, random: &mut Random) -> Vec<App> {
         let is_label = random.chance(1, 2);
         let before = zone.visit(&host);
         let is_exception = is_label && is_updated && !has_records && before == "192.168.1.2";
-        apps.push(App { before, host, is_label, is_exception });
+        apps.push(App { host, is_label, is_exception, before });
     }
 
     lab.settings = format!("records = {configured:?}");
