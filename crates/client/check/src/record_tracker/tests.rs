@@ -10,9 +10,11 @@ use dynflare_core::failure::problem::ProblemKey;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSet, RrSetKey};
+use dynflare_core::saved_state::RecordListKind;
 use dynflare_core::saved_state::dns_finding::{DnsAnswers, DnsObstacle};
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::record::Ipv6Remedy;
+use dynflare_messages::step::HintStep;
 use dynflare_report::event::ApplyProgress;
 use dynflare_report::event::DnsKnowledge;
 use dynflare_report::status::{
@@ -252,8 +254,9 @@ fn behind_cgnat_no_hint_advises_publishing_only_ipv4() {
     for outcome in [kept, RecordOutcome::NotAgreed(Family::V6)] {
         for is_behind_cgnat in [false, true] {
             let mut event = RecordEvent { outcome: outcome.clone(), desired: None, ..unchanged() };
-            event.entry.ipv6_remedy = Some(Ipv6Remedy::JoinEntries);
-            event.entry.is_in_file = true;
+            let step = HintStep::set("example.org", "type", "A+AAAA");
+            event.entry.ipv6_remedy = Some(Ipv6Remedy::JoinEntries(step));
+            event.entry.list = Some(RecordListKind::File);
             event.entry.is_behind_cgnat = is_behind_cgnat;
 
             let mut tracker = RecordTracker::default();

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 /// The entry from which a record comes.
 #[derive(Clone, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "these facts are independent of each other")]
 pub struct EntryFacts {
     /// The record as the user wrote it, if known.
     pub text: Option<Arc<str>>,
