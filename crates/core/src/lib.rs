@@ -32,7 +32,7 @@
 //! | [`address`] | `Family` with `of`, and `check_publishable` |
 //! | [`name`] | `DomainName` with `parse`, `parse_in` and `as_str` |
 //! | [`record`] | `Record`, `RecordAttributes`, `RecordType` and `RrSetKey` |
-//! | [`quorum`] | `Ballot`, `Opinion`, `QuorumRules::default`, `count_votes`, and `agreed` of its result |
+//! | [`quorum`] | `Ballot`, `Opinion`, `QuorumRules` with `default` and `new`, `VotingRule`, `count_votes`, and `agreed` of its result |
 //! | [`desired`] | `DesiredRrSet::for_address`, and the field `key` |
 //! | [`plan`] | `KnownValues::default`, `PlanRefusal`, `RecordChange`, `plan_record_changes`, and `steps` of its result |
 //!

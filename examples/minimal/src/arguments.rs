@@ -1,51 +1,66 @@
-//! Reads the command line and the token.
+//! Reads the command line and the environment.
 
 use crate::Result;
 use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
-use std::env;
+use std::collections::BTreeSet;
+use std::{env, fs};
 
-pub(crate) const USAGE: &str =
-    "usage: CLOUDFLARE_API_TOKEN=… dynflare-minimal -r cloudflare:ZONE:A|AAAA:NAME [-r …]";
+pub(crate) const USAGE: &str = "usage: CLOUDFLARE_API_TOKEN=… dynflare-minimal \
+                                -r cloudflare:ZONE:A|AAAA:NAME [-r …] [-s URL …]";
 
 pub(crate) struct Arguments {
-    pub(crate) records: Vec<WantedRecord>,
-    pub(crate) token: String,
+    pub(crate) records: BTreeSet<WantedRecord>,
+    /// The URLs of the user's own IP lookup services. A repeated one has no second vote.
+    pub(crate) services: BTreeSet<String>,
+    /// The HTTP headers that authorize a request to Cloudflare.
+    pub(crate) credentials: Vec<(&'static str, String)>,
 }
 
 /// A name that should have this machine's address.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct WantedRecord {
-    pub(crate) zone: DomainName,
     pub(crate) name: DomainName,
     pub(crate) family: Family,
+    pub(crate) zone: DomainName,
 }
 
 impl Arguments {
     pub(crate) fn read() -> Result<Self> {
-        let mut records = Vec::new();
+        let mut records = BTreeSet::new();
+        let mut services = BTreeSet::new();
         let mut words = env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned());
         while let Some(option) = words.next() {
-            if option != "-r" {
-                return Err("the only option is `-r`".into());
+            match (option.as_str(), words.next()) {
+                ("-r", Some(list)) => records.extend(parse_records(&list)?),
+                ("-s", Some(url)) if url.starts_with("https://") => drop(services.insert(url)),
+                ("-r", None) => return Err("`-r` needs a record".into()),
+                ("-s", _) => return Err("`-s` needs a URL that starts with https://".into()),
+                _ => return Err("the only options are `-r` and `-s`".into()),
             }
-            let text = words.next().ok_or("`-r` needs a record")?;
-            records.push(WantedRecord::parse(&text).map_err(|error| format!("`{text}`: {error}"))?);
-        }
-        if records.is_empty() {
-            return Err("no record is given".into());
         }
 
-        let token = env::var("CLOUDFLARE_API_TOKEN").unwrap_or_default().trim().to_owned();
-        if token.is_empty() {
-            return Err("CLOUDFLARE_API_TOKEN is not set".into());
+        // As in the full program, the command line overrides the variable.
+        if records.is_empty() {
+            let list = variable("RECORDS").ok_or("no record is given with `-r` or in RECORDS")?;
+            records.extend(parse_records(&list).map_err(|error| format!("RECORDS: {error}"))?);
         }
-        Ok(Self { records, token })
+        Ok(Self { records, services, credentials: read_credentials()? })
     }
+}
+
+/// Reads a list that is separated by commas.
+fn parse_records(list: &str) -> Result<Vec<WantedRecord>> {
+    let parse = |text| WantedRecord::parse(text).map_err(|error| format!("`{text}`: {error}"));
+    Ok(list.split_terminator(',').map(str::trim).map(parse).collect::<Result<_, _>>()?)
 }
 
 impl WantedRecord {
     /// The name can be complete, relative to the zone, or `@` for the zone itself.
     pub(crate) fn parse(text: &str) -> Result<Self> {
+        if text.contains('?') {
+            return Err("only the full program has options".into());
+        }
         let parts: Vec<&str> = text.split(':').collect();
         let ["cloudflare", zone, record_type, name] = parts[..] else {
             return Err("expected cloudflare:ZONE:TYPE:NAME".into());
@@ -62,4 +77,39 @@ impl WantedRecord {
         let zone = DomainName::parse(zone).map_err(|error| format!("wrong zone: {error}"))?;
         Ok(Self { name: DomainName::parse_in(name, &zone)?, zone, family })
     }
+}
+
+/// A token, or else the global API key with its e-mail address.
+fn read_credentials() -> Result<Vec<(&'static str, String)>> {
+    if let Some(token) = read_token()? {
+        return Ok(vec![("Authorization", format!("Bearer {token}"))]);
+    }
+
+    // The original program has the address in `…_KEY`, so only the `@` shows which value is which.
+    let names = ["CLOUDFLARE_EMAIL", "CLOUDFLARE_API_KEY", "CLOUDFLARE_API_SECRET"];
+    let values = names.into_iter().filter_map(variable);
+    let (emails, keys): (Vec<_>, Vec<_>) = values.partition(|value| value.contains('@'));
+    let ([email], [key]) = (&emails[..], &keys[..]) else {
+        return Err("CLOUDFLARE_API_TOKEN is not set; for the global API key, put your e-mail \
+                    address into CLOUDFLARE_API_KEY, and the key into CLOUDFLARE_API_SECRET"
+            .into());
+    };
+    Ok(vec![("X-Auth-Email", email.clone()), ("X-Auth-Key", key.clone())])
+}
+
+fn read_token() -> Result<Option<String>> {
+    match (variable("CLOUDFLARE_API_TOKEN"), variable("CLOUDFLARE_API_TOKEN_FILE")) {
+        (Some(_), Some(_)) => Err("set CLOUDFLARE_API_TOKEN or …_TOKEN_FILE, not both".into()),
+        (token, None) => Ok(token),
+        (None, Some(path)) => {
+            // The message leaves out the path, because it may be the token by mistake.
+            let text = fs::read_to_string(path)
+                .map_err(|error| format!("cannot read CLOUDFLARE_API_TOKEN_FILE: {error}"))?;
+            Ok(Some(text.trim_start_matches('\u{feff}').trim().to_owned()))
+        }
+    }
+}
+
+fn variable(name: &str) -> Option<String> {
+    Some(env::var(name).ok()?.trim().to_owned()).filter(|value| !value.is_empty())
 }

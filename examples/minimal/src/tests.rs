@@ -1,7 +1,7 @@
 //! Updates over TLS at a fake Cloudflare. The client refuses addresses for documentation, so the
 //! services report those of public resolvers. Nothing is sent there.
 
-use super::{CloudflareApi, WantedRecord, address::detect, agent, update_all};
+use super::{CloudflareApi, agent, arguments::WantedRecord, update::update_all};
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use dynflare_testkit::tls::CertificateAuthority;
@@ -29,7 +29,7 @@ fn cloudflare(records: impl IntoIterator<Item = FakeRecord>) -> FakeCloudflare {
 async fn update(
     cloudflare: &FakeCloudflare,
     records: &[&str],
-    answers: [&'static str; 5],
+    answers: impl IntoIterator<Item = &'static str>,
 ) -> Vec<String> {
     let authority = CertificateAuthority::new();
     let identity = authority.loopback();
@@ -47,18 +47,14 @@ async fn update(
     }
 
     let server = TestHttpServer::https(&identity, cloudflare.handler()).await;
-    let api = CloudflareApi {
-        agent: agent(RootCerts::new_with_certs(&[root])),
-        url: server.base().to_owned(),
-        token: TOKEN.to_owned(),
-    };
+    let credentials = vec![("Authorization", format!("Bearer {TOKEN}"))];
+    let agent = agent(RootCerts::new_with_certs(&[root]));
+    let api = CloudflareApi::new(agent, server.base(), credentials);
     let parse = |text| WantedRecord::parse(&format!("cloudflare:{ZONE}:{text}")).expect("a record");
-    let records: Vec<_> = records.iter().map(parse).collect();
+    let records = records.iter().map(parse).collect();
 
-    let run = move || {
-        let urls: Vec<_> = services.iter().map(|service| service.base().to_owned()).collect();
-        update_all(&api, &records, |family| detect(&api.agent, family, &urls))
-    };
+    let urls = services.iter().map(|service| format!("{}/?key=s3cret", service.base())).collect();
+    let run = move || update_all(&api, &records, &urls);
     tokio::task::spawn_blocking(run).await.expect("no panic")
 }
 
@@ -82,7 +78,8 @@ async fn nothing_is_written_without_three_votes_for_a_public_address_of_the_fami
         [[SILENCE; 5], [LIE, LIE, TRUTH, "<html>", "?"], ["192.168.1.1"; 5], ["2620:fe::fe"; 5]]
     {
         let errors = update(&cloudflare, &["A:home"], answers).await;
-        assert!(errors.concat().contains("fewer than three services agree"), "{errors:?}");
+        assert!(errors.concat().contains("no majority of the services agrees"), "{errors:?}");
+        assert!(!errors.concat().contains("s3cret"), "{errors:?}");
     }
     assert_eq!(cloudflare.writes(), []);
 }
@@ -102,12 +99,46 @@ async fn several_records_and_an_alias_are_refused_without_stopping_other_names()
 }
 
 #[tokio::test]
-async fn a_new_ipv6_record_gets_the_proxy_of_its_name() {
-    let cloudflare = cloudflare([FakeRecord::new("A", HOME, TRUTH).proxied()]);
-    assert_eq!(update(&cloudflare, &["AAAA:home"], ["2620:fe::fe"; 5]).await.concat(), "");
+async fn the_majority_of_any_number_of_services_decides() {
+    for (answers, expected) in [
+        (&[TRUTH][..], TRUTH),
+        (&[TRUTH, LIE], OLD),
+        (&[TRUTH, SILENCE, TRUTH], TRUTH),
+        (&[TRUTH, TRUTH, LIE, "?"], OLD),
+    ] {
+        let cloudflare = cloudflare([FakeRecord::new("A", HOME, OLD)]);
+        update(&cloudflare, &["A:home"], answers.iter().copied()).await;
+        assert_eq!(cloudflare.contents(ZONE, HOME, "A"), [expected], "{answers:?}");
+    }
+}
 
-    let created = &cloudflare.records(ZONE)[1];
-    assert_eq!((&*created.content, created.proxied), ("2620:fe::fe", true));
+#[tokio::test]
+async fn a_new_record_gets_the_proxy_of_its_name() {
+    let cloudflare = cloudflare([FakeRecord::new("AAAA", HOME, "2620:fe::fe").proxied()]);
+    assert_eq!(update(&cloudflare, &["A:home"], [TRUTH; 5]).await.concat(), "");
+
+    let records = cloudflare.records(ZONE);
+    let created = records.iter().find(|record| record.rtype == "A").expect("it exists");
+    assert_eq!((&*created.content, created.proxied), (TRUTH, true));
+}
+
+#[tokio::test]
+async fn a_direct_record_is_only_refused_if_it_would_reveal_the_address() {
+    let site = |address| FakeRecord::new("A", "www.example.org", address).proxied();
+    let vpn = FakeRecord::new("A", "vpn.example.org", TRUTH);
+
+    for (existing, records, is_refused) in [
+        (vec![site(TRUTH)], &["A:home"][..], true),
+        (vec![site(OLD)], &["A:home", "A:www"], true),
+        (vec![site(OLD)], &["A:home"], false),
+        (vec![site(TRUTH), vpn], &["A:home"], false),
+    ] {
+        let cloudflare = cloudflare(existing);
+        let errors = update(&cloudflare, records, [TRUTH; 5]).await.concat();
+
+        assert_eq!(errors.contains("in Cloudflare's dashboard"), is_refused, "{errors}");
+        assert_eq!(cloudflare.contents(ZONE, HOME, "A").is_empty(), is_refused, "{records:?}");
+    }
 }
 
 #[tokio::test]

@@ -1,21 +1,67 @@
-//! Wrong arguments end the program before it sends anything.
+//! The command line and the variables. The only service is a closed port, and so is the proxy for
+//! Cloudflare.
 
-use std::process::Command;
+use dynflare_testkit::folder::Folder;
+use dynflare_testkit::port;
+use std::process::{Command, Output};
+
+const RECORD: &str = "-r cloudflare:example.com:A:example-subdomain";
+
+/// Runs a line as in a crontab, without the program's name.
+fn run(line: &str) -> Output {
+    let closed = port::refusing_tcp();
+    let folder = Folder::new();
+    folder.file("token", "\u{feff}s3cret\r\n");
+
+    let mut command = Command::new(env!("CARGO_BIN_EXE_dynflare-minimal"));
+    command.env_clear().current_dir(folder.path());
+    command.env("HTTPS_PROXY", format!("http://{closed}"));
+    command.args(["-s", &format!("https://{closed}")]);
+
+    for word in line.split_whitespace() {
+        match word.split_once('=').filter(|(name, _)| !name.contains(':')) {
+            Some((name, value)) => command.env(name, value),
+            None => command.arg(word),
+        };
+    }
+    command.output().expect("it starts")
+}
 
 #[test]
 fn wrong_arguments_get_their_reason_and_exit_code_2() {
-    for (words, reason) in [
+    for (line, reason) in [
         ("", "no record"),
-        ("--dry-run", "the only option"),
+        ("--dry-run", "the only options"),
         ("-r cloudflare:example.org:A:", "the name is empty"),
         ("-r cloudflare:example.org:TXT:home", "A or AAAA"),
-        ("-r cloudflare:example.org:A:home", "is not set"),
+        ("-r cloudflare:example.org:A:home?proxied=true", "only the full program has options"),
+        ("RECORDS=home.example.org", "RECORDS: `home.example.org`: expected cloudflare:"),
+        ("-s http://vps.example.org", "starts with https://"),
+        (RECORD, "is not set"),
+        (&format!("CLOUDFLARE_API_KEY=s3cret CLOUDFLARE_API_SECRET=s3cret {RECORD}"), "e-mail"),
+        (&format!("CLOUDFLARE_API_TOKEN_FILE=s3cret {RECORD}"), "cannot read"),
+        (&format!("CLOUDFLARE_API_TOKEN=s3cret CLOUDFLARE_API_TOKEN_FILE=token {RECORD}"), "both"),
     ] {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_dynflare-minimal"));
-        let output =
-            command.env_clear().args(words.split_whitespace()).output().expect("it starts");
+        let output = run(line);
+        let error = String::from_utf8_lossy(&output.stderr);
 
-        assert_eq!(output.status.code(), Some(2));
-        assert!(String::from_utf8_lossy(&output.stderr).contains(reason), "{output:?}");
+        assert_eq!(output.status.code(), Some(2), "{line}");
+        assert!(error.contains(reason) && !error.contains("s3cret"), "{line}: {error}");
+    }
+}
+
+#[test]
+fn each_way_to_give_records_and_credentials_leads_to_a_request() {
+    let records = "cloudflare:example.com:A:example-subdomain,cloudflare:example.com:A:@,";
+    for line in [
+        format!("CLOUDFLARE_API_KEY=me@example.com CLOUDFLARE_API_SECRET=s3cret {RECORD}"),
+        format!("CLOUDFLARE_EMAIL=me@example.com CLOUDFLARE_API_KEY=s3cret {RECORD}"),
+        format!("CLOUDFLARE_API_TOKEN_FILE=token RECORDS={records}"),
+    ] {
+        let output = run(&line);
+        let error = String::from_utf8_lossy(&output.stderr);
+
+        assert_eq!(output.status.code(), Some(1), "{line}: {error}");
+        assert!(error.contains("example-subdomain.example.com (IPv4): Cloudflare: "), "{error}");
     }
 }
