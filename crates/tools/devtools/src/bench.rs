@@ -10,6 +10,7 @@ mod dns;
 mod home;
 mod lab_home;
 mod lookup_services;
+mod minimal;
 mod name_servers;
 mod page;
 mod previous_release;
@@ -131,6 +132,7 @@ const LOCAL_CASES: [BenchCase; 2] = [
 /// program of the previous release.
 pub(crate) fn run(previous: Option<&str>) -> Result<(), String> {
     let program = build(root()?)?;
+    build_minimal_client()?;
     name_servers::run_in_lab(&["measure-runs", &program.display().to_string(), "update"])?;
     compare_in_lab(&program.display().to_string(), previous)?;
     home(&program)?;
@@ -142,6 +144,7 @@ pub(crate) fn update_single_runs(program: &str) -> Result<(), String> {
     let program = Path::new(program);
     let (probe, remote, local) = measured(program)?;
     println!("{}", page::section(&probe, &remote, &local));
+    println!("{}", minimal_section(&remote)?);
     println!("{}", blocked::section(program)?);
     page::update(&root()?.join("docs/performance.md"), &page::rows(&remote, &local, size(program)?))
 }
@@ -158,6 +161,7 @@ pub(crate) fn traffic(program: &Path) -> Result<(), String> {
 
 /// Measures an existing program and prints the figures.
 pub(crate) fn run_on(program: &str, previous: Option<&str>) -> Result<(), String> {
+    build_minimal_client()?;
     name_servers::run_in_lab(&["measure-runs", program])?;
     compare_in_lab(program, previous)
 }
@@ -180,8 +184,19 @@ pub(crate) fn print_comparison(program: &str, previous: &str) -> Result<(), Stri
 pub(crate) fn print_single_runs(program: &str) -> Result<(), String> {
     let (probe, remote, local) = measured(Path::new(program))?;
     println!("{}", page::section(&probe, &remote, &local));
+    println!("{}", minimal_section(&remote)?);
     println!("{}", blocked::section(Path::new(program))?);
     Ok(())
+}
+
+/// Compares the minimal client with the full program's first update.
+fn minimal_section(remote: &[BenchOutcome]) -> Result<String, String> {
+    let is_first_update =
+        |case: &BenchCase| case.start == InitialRecords::Stale && case.records == BenchRecords::One;
+    let position = REMOTE_CASES.iter().position(is_first_update).expect("there is such a case");
+
+    let client = root()?.join("target/minimal/dynflare-minimal");
+    Ok(minimal::section(&client, remote[position].wall().median)? + "\n")
 }
 
 /// Measures the tasks, the reports and the web UI of an existing program, and prints the figures.
@@ -281,21 +296,23 @@ fn runtime() -> Result<tokio::runtime::Runtime, String> {
 
 /// Builds the program with the release profile.
 fn build(root: &Path) -> Result<PathBuf, String> {
-    let cargo = option_env!("CARGO").unwrap_or("cargo");
-    let mut command = Command::new(cargo);
-    command.current_dir(root).args([
-        "build",
-        "--release",
-        "--package",
-        "dynflare",
-        "--target-dir",
-        "target",
-    ]);
-    let status = command.status().map_err(|error| format!("cannot run cargo: {error}"))?;
-    if !status.success() {
-        return Err("the release build failed".to_owned());
-    }
+    build_package(root, "dynflare", "release")?;
     Ok(root.join("target/release/dynflare"))
+}
+
+fn build_minimal_client() -> Result<(), String> {
+    build_package(root()?, "dynflare-minimal", "minimal")
+}
+
+fn build_package(root: &Path, package: &str, profile: &str) -> Result<(), String> {
+    let mut command = Command::new(option_env!("CARGO").unwrap_or("cargo"));
+    command.current_dir(root).args(["build", "--package", package, "--profile", profile]);
+
+    let status = command.args(["--target-dir", "target"]).status();
+    if !status.map_err(|error| format!("cannot run cargo: {error}"))?.success() {
+        return Err(format!("cannot build {package}"));
+    }
+    Ok(())
 }
 
 /// Runs every case `count` times. The cases alternate, and each starts with one additional run as a

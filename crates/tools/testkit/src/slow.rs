@@ -11,8 +11,8 @@ use crate::tls::TestCertificate;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream};
-use tokio::net::TcpStream;
 use tokio::net::tcp::OwnedReadHalf;
+use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 use tokio_rustls::TlsAcceptor;
@@ -58,9 +58,18 @@ pub async fn https(
     latency: impl Into<Latency>,
     behaviour: Handler,
 ) -> TestHttpServer {
-    let latency = latency.into();
+    https_on(loopback().await, identity, latency.into(), behaviour)
+}
+
+/// The same on this listener.
+pub fn https_on(
+    listener: TcpListener,
+    identity: &TestCertificate,
+    latency: Latency,
+    behaviour: Handler,
+) -> TestHttpServer {
     let acceptor = TlsAcceptor::from(identity.server_config());
-    TestHttpServer::with_connection_handler("https", loopback().await, move |tcp| {
+    TestHttpServer::with_connection_handler("https", listener, move |tcp| {
         let (acceptor, behaviour) = (acceptor.clone(), Arc::clone(&behaviour));
         async move {
             if let Ok(stream) = acceptor.accept(far(tcp, latency)).await {

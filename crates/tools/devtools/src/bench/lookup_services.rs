@@ -14,8 +14,17 @@ const WEB_SERVER: &str = "192.0.2.80";
 /// The only default source that is not reached by a name.
 const OPENDNS: &str = "208.67.222.222";
 
+/// The minimal client has no setting for the API's URL.
+pub(super) const CLOUDFLARE_API: (&str, &str) = ("api.cloudflare.com", "127.0.0.1");
+
+/// The only service of the minimal client that is not in the default pool.
+const MINIMAL_ONLY: &str = "icanhazip";
+
+/// The service that does not answer with [`Reachable::AllButSilentOne`].
+const SILENT_SERVICE: &str = "api.ipify.org";
+
 fn hostnames() -> Vec<&'static str> {
-    let pool = SOURCES.iter().filter(|source| source.in_default_pool);
+    let pool = SOURCES.iter().filter(|source| source.in_default_pool || source.id == MINIMAL_ONLY);
     pool.filter_map(|source| source.v4?.split('/').nth(2)?.rsplit('#').next()).collect()
 }
 
@@ -24,7 +33,8 @@ pub(super) fn prepare_host(lab: &NetworkLab) {
     for address in [WEB_SERVER, OPENDNS] {
         lab.ip(LabHost::HOME, &format!("addr add {address}/32 dev lo"));
     }
-    let entries: Vec<_> = hostnames().into_iter().map(|name| (name, WEB_SERVER)).collect();
+    let mut entries: Vec<_> = hostnames().into_iter().map(|name| (name, WEB_SERVER)).collect();
+    entries.push(CLOUDFLARE_API);
     lab.hosts(LabHost::HOME, &entries);
 }
 
@@ -34,6 +44,8 @@ pub(super) enum Reachable {
     All,
     /// Port 853 is closed, as in many company networks, so OpenDNS fails at once.
     AllButOne,
+    /// One service accepts connections, but does not answer.
+    AllButSilentOne,
 }
 
 struct State {
@@ -58,17 +70,20 @@ impl BenchLookupServices {
             listener.map_err(|error| format!("cannot listen at {address}: {error}"))
         };
         let dns_port = match reachable {
-            Reachable::All => 853,
+            Reachable::All | Reachable::AllButSilentOne => 853,
             Reachable::AllButOne => 0,
         };
         let listeners = [listen(WEB_SERVER, 443).await?, listen(OPENDNS, dns_port).await?];
 
         let state = Arc::new(Mutex::new(State { address: [0; 4].into(), lookups: 0 }));
         let shared = Arc::clone(&state);
-        let script = move |_: &str, _| {
+        let script = move |host: &str, _| {
             let mut state = shared.lock().expect("no server panics");
             state.lookups += 1;
-            ServiceAnswer { address: state.address, delay: Duration::ZERO }
+
+            let is_silent = reachable == Reachable::AllButSilentOne && host == SILENT_SERVICE;
+            let delay = if is_silent { Duration::from_mins(1) } else { Duration::ZERO };
+            ServiceAnswer { address: state.address, delay }
         };
 
         let identity = authority.issue(&hostnames(), CertificateValidity::Current);
