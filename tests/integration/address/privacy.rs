@@ -41,14 +41,7 @@ async fn provider_only_allows_cloudflares_sources_the_router_and_the_interface()
         .collect();
     assert_eq!(
         ids,
-        [
-            "cloudflare",
-            "cloudflare-client",
-            "cloudflare-doh",
-            "cloudflare-www",
-            "router",
-            "interface"
-        ]
+        ["cloudflare", "cloudflare-client", "cloudflare-doh", "cloudflare-www", "router"]
     );
     assert_eq!((&value["panel"], &value["quorum"]), (&1.into(), &1.into()));
     assert!(
@@ -58,7 +51,7 @@ async fn provider_only_allows_cloudflares_sources_the_router_and_the_interface()
 
     let ran = run_with_preset(BOTH, &["check"]).await.exits(0);
     let expected = "with `privacy` = provider-only, a single source determines your IP address: \
-                    cloudflare, otherwise router, otherwise this machine";
+                    cloudflare, otherwise router";
     assert!(ran.stderr.starts_with(&format!("note: {expected}\n")), "{}", ran.stderr);
 }
 

@@ -7,6 +7,9 @@ use crate::{Source, router};
 /// The `operator` that marks a source as run by the user.
 const OWN_OPERATOR: &str = "self";
 
+/// The operator of Cloudflare's sources.
+const CLOUDFLARE: &str = "cloudflare";
+
 /// The kinds of source that only involve the user's own machines: this machine, its router, and the
 /// user's servers and tunnels. Sorted.
 ///
@@ -48,13 +51,18 @@ impl Source {
 
     /// The pool if only these operators may learn the address: their sources from the default pool,
     /// then the router, then this machine's interfaces.
+    ///
+    /// Cloudflare has several sources for each IP version. If none of them answers, an interface's
+    /// address probably does not work either, such as an IPv6 address without a route.
     pub fn pool_for_operators(operators: &[&str]) -> Vec<Self> {
         let mut pool = Self::default_pool();
         pool.retain(|source| operators.contains(&source.operator.as_str()));
-        pool.extend(["router", "interface"].map(|spec| {
-            Self::parse_spec(spec)
-                .expect("invariant: `router` and `interface` are valid specs, as a test checks")
-        }));
+
+        let own_source = |spec| Self::parse_spec(spec).expect("invariant: a test checks this spec");
+        pool.push(own_source("router"));
+        if !operators.contains(&CLOUDFLARE) {
+            pool.push(own_source("interface"));
+        }
 
         for source in &mut pool {
             source.is_for_privacy = true;
@@ -111,10 +119,7 @@ mod tests {
         };
         assert_eq!(ids(&[]), ["router", "interface"]);
         let cloudflare = ["cloudflare", "cloudflare-client", "cloudflare-doh", "cloudflare-www"];
-        assert_eq!(
-            ids(&["cloudflare"]),
-            [cloudflare.as_slice(), &["router", "interface"]].concat()
-        );
+        assert_eq!(ids(&["cloudflare"]), [cloudflare.as_slice(), &["router"]].concat());
         assert!(
             Source::pool_for_operators(&["cloudflare"])
                 .iter()

@@ -13,6 +13,7 @@ use crate::values::origin::ConfigLocation;
 use crate::values::value::LocatedValue;
 use dynflare_core::address::Family;
 use dynflare_core::quorum::{QuorumRules, VotingRight};
+use dynflare_messages::step::setting_name;
 use dynflare_net::text::suggest;
 use dynflare_provider::cloudflare;
 use dynflare_source::Source;
@@ -67,8 +68,11 @@ impl AllowedOperators {
                      provider-only",
                     source.id, source.operator
                 );
-                let hint =
-                    "remove it, or set `operator = \"self\"` in its table if you run it yourself";
+                let hint = format!(
+                    "remove it, or change {} to `open`; if you run it yourself, set `operator = \
+                     \"self\"` in its table",
+                    setting_name("privacy")
+                );
                 reader.add(item.error(message).with_hint(hint).depending_on_run());
             }
         }
