@@ -165,6 +165,32 @@ fn the_import_keeps_the_password_and_the_privacy() {
 }
 
 #[test]
+fn the_import_does_not_open_a_web_ui_without_a_password_to_the_lan() {
+    for (variables, is_kept) in [
+        ("DYNFLARE_LISTEN=0.0.0.0:9153", false),
+        ("DYNFLARE_LISTEN=127.0.0.1:9153", true),
+        ("DYNFLARE_LISTEN=0.0.0.0:9153; DYNFLARE_PAGE_PASSWORD=correct-horse", true),
+    ] {
+        let folder = Folder::new();
+        let report = import(&folder, &format!("{FAVONIA}; {variables}"));
+        let config = fs::read_to_string(folder.path().join("dynflare.toml")).expect("a new file");
+
+        assert_eq!(config.contains("listen = "), is_kept, "{config}");
+        assert_eq!(report.contains("without a password"), !is_kept, "{report}");
+    }
+}
+
+#[test]
+fn the_old_file_with_notification_urls_causes_no_warning_beside_the_new_one() {
+    let folder = Folder::new();
+    let file = folder.file("urls", "ntfy://ntfy.example.net/made-up").display().to_string();
+    let variables = format!("{FAVONIA}; SHOUTRRR_FILE={file}; DYNFLARE_NOTIFY_FILE={file}");
+
+    let output = in_container(&folder, "config", &variables).exits(0);
+    assert!(!output.stderr.contains("SHOUTRRR_FILE"), "{output:?}");
+}
+
+#[test]
 fn the_import_keeps_the_value_of_each_own_setting() {
     let example = |key: &str, default: &str| {
         Some(match (key, default) {

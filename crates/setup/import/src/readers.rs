@@ -235,7 +235,7 @@ pub(crate) fn read_variables(
     let has_own_variables =
         !is_switch && matches!(tool, Tool::Duckdns | Tool::Dynflare | Tool::Favonia | Tool::Oznu);
     if has_own_variables {
-        own_variables::read(draft, variables);
+        own_variables::read(draft, variables, network);
     }
 
     let known = match tool {

@@ -407,9 +407,12 @@ fn read_notifications(draft: &mut ImportDraft, variables: &SettingTable) {
         }
     }
 
+    // favonia's client only starts if the file has the same URLs as `SHOUTRRR`. A user who has added
+    // Dynflare's variable may keep the old one, in order to go back.
+    if variables.has("SHOUTRRR") || variables.has("DYNFLARE_NOTIFY_FILE") {
+        variables.harmless_scalar("SHOUTRRR_FILE");
+    }
     let Some(scalar) = variables.harmless_scalar("SHOUTRRR") else { return };
-    // favonia's client only starts if the file has the same URLs.
-    variables.harmless_scalar("SHOUTRRR_FILE");
 
     for (text, place) in scalar.text.lines().zip(scalar.place.onwards()) {
         let urls = text.split_whitespace().map(|url| url.trim_matches(','));

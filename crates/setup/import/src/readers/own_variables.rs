@@ -4,7 +4,7 @@
 //! `DYNFLARE_PRIVACY` to it. The service that the import prints has none of the old variables, so
 //! their values must become settings.
 
-use crate::draft::{DraftEntry, DraftValue, ImportDraft};
+use crate::draft::{ClientNetwork, DraftEntry, DraftValue, ImportDraft};
 use crate::finding::ImportRemark::{Ignored, Needless};
 use crate::ledger::{KnownSettings, SettingTable};
 use crate::render::is_reference;
@@ -12,7 +12,7 @@ use crate::tree::NamedScalar;
 use crate::{notification_urls, shoutrrr};
 use dynflare_config::{ConfigKey, KEYS, PAGE_PASSWORD_VARIABLES};
 use dynflare_net::account_field::FieldVisibility;
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 use toml_edit::Value;
 
 pub(super) const KNOWN: KnownSettings = &[
@@ -45,10 +45,17 @@ pub(super) fn names(variables: &SettingTable) -> impl Iterator<Item = String> {
 }
 
 /// Converts the variables. They have priority over the client's, so they must be read first.
-pub(super) fn read(draft: &mut ImportDraft, variables: &SettingTable) {
+pub(super) fn read(draft: &mut ImportDraft, variables: &SettingTable, network: ClientNetwork) {
     for key in KEYS {
         match key.name {
             "records" | "state_dir" => {}
+            "listen" if would_open_web_ui(variables, network) => {
+                let reason = "the new service uses the host's network, in which every device could \
+                              open the web UI without a password; to allow that, set `listen`";
+                if let Some(scalar) = variables.harmless_scalar("DYNFLARE_LISTEN") {
+                    draft.report_ignored(&scalar, reason);
+                }
+            }
             "page_password" => read_password(draft, variables),
             _ => read_setting(draft, variables, key),
         }
@@ -59,6 +66,18 @@ pub(super) fn read(draft: &mut ImportDraft, variables: &SettingTable) {
             shoutrrr::add(draft, &urls.with_text(&url));
         }
     }
+}
+
+/// Whether only `ports` may have kept a web UI without a password from the LAN.
+fn would_open_web_ui(variables: &SettingTable, network: ClientNetwork) -> bool {
+    let is_loopback = |item: &str| {
+        item.trim().parse::<SocketAddr>().is_ok_and(|address| address.ip().is_loopback())
+    };
+    let listen = variables.peek("DYNFLARE_LISTEN");
+
+    network != ClientNetwork::Host
+        && !PAGE_PASSWORD_VARIABLES.iter().any(|name| variables.has(name))
+        && listen.is_some_and(|list| !list.split(',').all(is_loopback))
 }
 
 fn read_setting(draft: &mut ImportDraft, variables: &SettingTable, key: &ConfigKey) {
