@@ -108,10 +108,13 @@ async fn cancel_and_logging_out_end_a_draft_with_its_token() {
 }
 
 #[dynflare_testkit::test]
-async fn a_ninth_draft_ends_the_one_that_has_been_unused_for_longest() {
+async fn a_ninth_draft_ends_the_one_that_its_browser_has_left_unused_for_longest() {
     let home = DetourHome::start("", "", SavedToken::BothZones).await;
-    let mut tab = home.log_in().await;
+    let mut other_browser = home.log_in().await;
+    other_browser.open("add").await;
+    other_browser.press(ADD, &[("names", "www.example.org"), ("provider", "cloudflare")]).await;
 
+    let mut tab = home.log_in().await;
     let mut addresses = Vec::new();
     for number in 0..9 {
         tab.open("add").await;
@@ -128,6 +131,8 @@ async fn a_ninth_draft_ends_the_one_that_has_been_unused_for_longest() {
         tab.open(address).await;
         assert_eq!(tab.response().body.contains("Connect to Cloudflare"), number > 0, "{number}");
     }
+    other_browser.reload().await;
+    other_browser.response().shows(&["Connect to Cloudflare"]);
 }
 
 #[dynflare_testkit::test]
@@ -136,6 +141,7 @@ async fn a_reload_sends_no_request_and_a_retry_needs_no_second_consent() {
     let mut tab = home.log_in().await;
     add(&mut tab, "www.example.org").await;
     press_during_outage(&home, &mut tab, REPLACE).await;
+    tab.response().shows(&["your answers to the questions after this form still apply"]);
 
     home.lab.cloudflare.clear_log();
     let failure = tab.address();

@@ -16,12 +16,16 @@ use crate::start_address::{ID_FIELD, start_address, with_id};
 use crate::{add, questions, zone_fields};
 use dynflare_edit::add::questions::OfferedName;
 use dynflare_web_pages::page::PageRoute;
+use itertools::Itertools as _;
 use parking_lot::Mutex;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-/// A further draft ends the one that has been unused for longest.
+/// A further draft of a browser ends the one that this browser has left unused for longest.
 const MAX_DRAFTS: usize = 8;
+
+/// The same limit for all browsers together.
+const MAX_DRAFTS_IN_ALL: usize = 8 * MAX_DRAFTS;
 
 /// A further page of a draft replaces its oldest.
 const MAX_PAGES: usize = 12;
@@ -160,11 +164,18 @@ impl TaskDrafts {
 
         // The user may have logged out during the attempt.
         let mut drafts = self.0.lock();
-        if let Some(draft) = drafts.iter_mut().find(|draft| draft.id == draft_id) {
-            draft.pages.push_front(page);
-            draft.pages.truncate(MAX_PAGES);
+        let Some(draft) = drafts.iter_mut().find(|draft| draft.id == draft_id) else {
+            return address;
+        };
+        draft.pages.push_front(page);
+        draft.pages.truncate(MAX_PAGES);
+
+        let browser = draft.browser.clone();
+        let mut own = drafts.iter().positions(|draft| draft.browser == browser);
+        if let Some(oldest) = own.nth(MAX_DRAFTS) {
+            drafts.remove(oldest);
         }
-        drafts.truncate(MAX_DRAFTS);
+        drafts.truncate(MAX_DRAFTS_IN_ALL);
         address
     }
 
