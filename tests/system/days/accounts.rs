@@ -33,6 +33,11 @@ impl std::fmt::Display for Name {
     }
 }
 
+pub(super) const HOME: Name = Name { account: Account::Cloudflare, label: "home" };
+pub(super) const NAS: Name = Name { account: Account::Cloudflare, label: "nas" };
+pub(super) const DUCK_DNS: Name = Name { account: Account::DuckDns, label: "home" };
+pub(super) const NO_IP: Name = Name { account: Account::NoIp, label: "home" };
+
 pub(super) const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";
 
 impl Account {

@@ -26,61 +26,51 @@
 //!
 //! Besides the random days, [`setups`] and [`rules`] have scripted ones with the same referee.
 
-mod config;
-mod day;
-mod referee;
+mod pace;
+pub(super) mod referee;
 mod rules;
 mod script;
 mod setups;
 
-use super::accounts::{Account, Name};
-use super::labs::new_lab;
-use super::program::{Operation, TestedProgram};
-use super::{run_random_days, seeds};
-use config::FamilyConfig;
-use day::{DayOptions, FamilyDay};
-use script::FamilyScript;
-use std::thread;
+use super::accounts::{Account, DUCK_DNS, NO_IP, Name};
+use super::home::config::HomeConfig;
+use super::program::Operation;
+use super::seeds;
+use super::suite::{Day, run_scripted, run_seeds};
+use super::timeline::DayOutcome;
+use pace::FamilyDay;
+use referee::FamilyReferee;
+use script::{FamilyScript, ipv4, ipv6};
 
-const DUCK_DNS: Name = Name { account: Account::DuckDns, label: "home" };
-const NO_IP: Name = Name { account: Account::NoIp, label: "home" };
 const DYNDNS2: Name = Name { account: Account::Dyndns2, label: "home" };
 const INWX: Name = Name { account: Account::Inwx, label: "home" };
 
 #[test]
 fn the_program_keeps_its_promises_in_random_days_with_both_families() {
-    run_random_days(|program, lab, seed, operation| {
-        let script = FamilyScript::new(seed);
-        let options =
-            DayOptions { program, lab, seed, operation, name: format!("families-{seed}") };
-        FamilyDay::run(&options, &script.config, |day| {
-            for (events, duration) in &script.episodes {
-                for event in events {
-                    day.apply(*event);
-                }
-                day.pass(*duration);
+    run_seeds("families", seeds(), |day| {
+        let script = FamilyScript::new(day.seed);
+        run_day(day, &script.config, |home| {
+            for (steps, duration) in &script.episodes {
+                home.take(steps);
+                home.advance(*duration);
             }
         })
     });
 }
 
-/// Runs a scripted day in each of these ways, and fails if it panics or breaks a promise.
+/// The home starts with its first addresses, and the providers without records.
+fn run_day(day: &Day, config: &HomeConfig, script: impl Fn(&mut FamilyDay) + Sync) -> DayOutcome {
+    day.run(config.clone(), FamilyReferee::new(config), |home| {
+        home.set_address(ipv4(1));
+        home.set_address(ipv6(1));
+        script(home);
+    })
+}
+
 fn run_scripted_day(
     operations: &[Operation],
-    config: &FamilyConfig,
+    config: &HomeConfig,
     script: impl Fn(&mut FamilyDay) + Sync,
 ) {
-    let Some(lab) = &new_lab() else { return };
-    let Some(program) = &TestedProgram::new() else { return };
-    let test = thread::current().name().unwrap_or_default().replace("::", "-");
-
-    for &operation in operations {
-        let options =
-            DayOptions { program, lab, seed: seeds().start, operation, name: test.clone() };
-        let outcome = FamilyDay::run(&options, config, &script);
-
-        let breaches: Vec<String> =
-            outcome.breaches.iter().map(|(promise, text)| format!("{promise:?}: {text}")).collect();
-        assert!(breaches.is_empty(), "{operation:?}: {}", breaches.join("\n\n"));
-    }
+    run_scripted(operations, |day| run_day(day, config, &script));
 }

@@ -18,22 +18,61 @@
 
 mod cases;
 mod entries;
-mod home;
-mod referee;
+pub(super) mod referee;
 mod reports;
-mod script;
+pub(super) mod script;
 
-use super::{run_seeds, selected_seeds};
+use super::accounts::{HOME, NAS};
+use super::home::config::{HomeConfig, LISTEN, NameConfig};
+use super::home::lookups::LookupServices;
+use super::home::{HomeReport, SimulatedHome};
+use super::selected_seeds;
+use super::step::Step::{self, CorrectUnlisted, Review, Wait};
+use super::suite::{Day, run_seeds};
+use super::timeline::DayOutcome;
 use dynflare_testkit::length::length;
-use home::{HistoryHome, HomeOptions};
+use referee::HistoryReferee;
 use script::{Hostnames, mixed_day, random_day};
+
+type HistoryHome<'a> = SimulatedHome<'a, HistoryReferee>;
+
+const TARGETS: &str = "notify.webhook.webhook_url = 'WEBHOOK/events'\n\
+                       notify.healthchecks.ping_url = 'MONITOR/ping'";
+
+/// [`NAS`] is behind Cloudflare's proxy.
+pub(super) fn config(hostnames: Hostnames, settings: &str) -> HomeConfig {
+    let [home, nas] = match hostnames {
+        Hostnames::Ipv4 => [HOME, NAS].map(NameConfig::ipv4),
+        Hostnames::DualStack => [HOME, NAS].map(NameConfig::new),
+        Hostnames::Mixed => [NameConfig::new(HOME), NameConfig::ipv4(NAS)],
+    };
+    let names = [home, NameConfig { is_proxied: true, ..nas }];
+
+    let config = HomeConfig::of(names, &format!("{LISTEN}\n{TARGETS}\n{settings}"));
+    HomeConfig { lookups: LookupServices::Three, ..config }
+}
+
+/// The A records are right from the start.
+fn run_day(day: &Day, config: HomeConfig, script: impl Fn(&mut HistoryHome) + Sync) -> DayOutcome {
+    day.run(config, HistoryReferee::new(day.operation), |home| {
+        home.add_records(None);
+        home.apply(CorrectUnlisted);
+        script(home);
+    })
+}
+
+fn run_watched_day(day: &Day, hostnames: Hostnames, steps: &[Step]) -> DayOutcome {
+    run_day(day, config(hostnames, "update_unlisted = true"), |home| {
+        home.reports = &[HomeReport::StatusText];
+        home.take(&[&[Wait(5)], steps, &[Review]].concat());
+    })
+}
 
 /// One day has every kind of episode, so a quick run needs only one.
 fn run_days(hostnames: Hostnames) {
     let seeds = selected_seeds().unwrap_or(length(0..1, 0..15));
-    run_seeds(seeds, |program, lab, seed, operation| {
-        let options = HomeOptions { program, lab, seed, operation, hostnames };
-        HistoryHome::run("history", &options, &random_day(seed, hostnames))
+    run_seeds(&format!("history-{hostnames:?}"), seeds, |day| {
+        run_watched_day(day, hostnames, &random_day(day.seed, hostnames))
     });
 }
 
@@ -55,9 +94,8 @@ fn the_history_is_true_with_a_mix_of_hostnames() {
 #[test]
 fn the_history_is_true_with_short_drops_power_cuts_tasks_and_two_cron_lines() {
     let seeds = selected_seeds().unwrap_or(length(0..1, 0..15));
-    run_seeds(seeds, |program, lab, seed, operation| {
-        let hostnames = if seed % 2 == 0 { Hostnames::Ipv4 } else { Hostnames::DualStack };
-        let options = HomeOptions { program, lab, seed, operation, hostnames };
-        HistoryHome::run("mixed", &options, &mixed_day(seed))
+    run_seeds("mixed", seeds, |day| {
+        let hostnames = if day.seed % 2 == 0 { Hostnames::Ipv4 } else { Hostnames::DualStack };
+        run_watched_day(day, hostnames, &mixed_day(day.seed))
     });
 }

@@ -3,17 +3,36 @@
 //!
 //! With `--nocapture`, the test prints all messages, so that two builds can be compared.
 
-mod home;
-
+use super::accounts::{Account, HOME, NAS};
+use super::clock::{Time, format_time};
+use super::faults::FaultKind;
+use super::home::config::{HomeConfig, NameConfig};
+use super::home::home_address;
+use super::home::lookups::LookupServices;
+use super::inbox::Inbox;
 use super::labs::DayLabs;
 use super::program::{Operation, TestedProgram};
-use super::script::FaultKind;
 use super::servers::WebService;
-use dynflare_testkit::lab::LabHost;
+use super::step::Step::{self, Block, BriefFault, Restart, Skip, Stop, Unblock, Wait};
+use super::suite::Day;
+use dynflare_core::address::Family;
 use dynflare_testkit::length::length;
-use home::IncidentStep::{self, Block, Fault, NewAddress, Skip, Start, Stop, Unblock, Wait};
-use home::{INTERNET, IncidentHome, ReceivedMessages};
 use serde_json::Value;
+use std::net::{IpAddr, Ipv4Addr};
+
+const TARGETS: &str = "\
+    notify.phone = { type = 'ntfy', base_url = 'PUSH_SERVICE', topic = 'phone' }\n\
+    notify.lan = { type = 'ntfy', base_url = 'WEBHOOK', topic = 'lan' }\n\
+    notify.webhook.webhook_url = 'WEBHOOK/events'";
+
+/// The servers on the Internet.
+const INTERNET: &[WebService] = &[
+    WebService::Address(Family::V4),
+    WebService::Provider(Account::Cloudflare),
+    WebService::PushService,
+];
+
+const NEW_ADDRESS: Step = Step::NewAddress(IpAddr::V4(Ipv4Addr::new(203, 0, 113, 7)));
 
 /// The messages that each target gets, in the words of [`summarize`].
 #[derive(Clone, Debug, PartialEq)]
@@ -30,12 +49,12 @@ fn summary(phone: &str, lan: &str, webhook: &str) -> Summary {
 
 struct Scenario {
     name: &'static str,
-    steps: Vec<IncidentStep>,
+    steps: Vec<Step>,
     with_daemon: Summary,
     from_cron: Summary,
 }
 
-fn scenario(name: &'static str, steps: &[IncidentStep], expected: &Summary) -> Scenario {
+fn scenario(name: &'static str, steps: &[Step], expected: &Summary) -> Scenario {
     Scenario {
         name,
         steps: steps.into(),
@@ -64,47 +83,43 @@ fn outages_of_the_connection() -> Vec<Scenario> {
             from_cron: summary("address", "address", "changed"),
             ..scenario(
                 "2 minutes and a new address",
-                &[until_check, down, Wait(2), NewAddress, Unblock],
+                &[until_check, down, Wait(2), NEW_ADDRESS, Unblock],
                 new,
             )
         },
         scenario("20 minutes", &[down, Wait(20), Unblock], same),
-        scenario("20 minutes and a new address", &[down, Wait(20), NewAddress, Unblock], new),
+        scenario("20 minutes and a new address", &[down, Wait(20), NEW_ADDRESS, Unblock], new),
         scenario("6 hours", &[down, Wait(20), hours, Wait(10), Unblock], same),
         scenario(
             "6 hours and a new address",
-            &[down, Wait(20), hours, Wait(10), NewAddress, Unblock],
+            &[down, Wait(20), hours, Wait(10), NEW_ADDRESS, Unblock],
             new,
         ),
         Scenario {
             from_cron: summary("address", "address", "changed"),
-            ..scenario(
-                "power cut",
-                &[Stop, down, Skip(30), Start, Wait(3), NewAddress, Unblock],
-                new,
-            )
+            ..scenario("power cut", &[Stop, down, Skip(30), Wait(3), NEW_ADDRESS, Unblock], new)
         },
         unnoticed(scenario(
             "flapping hour",
             &[until_check, down, Wait(3), Unblock, Wait(3)].repeat(5),
             five_times,
         )),
-        scenario("restart while offline", &[down, Wait(13), Stop, Start, Wait(7), Unblock], same),
+        scenario("restart while offline", &[down, Wait(13), Restart, Wait(7), Unblock], same),
     ]
 }
 
 fn failures_of_the_provider() -> Vec<Scenario> {
-    let outage = Fault(FaultKind::Error(502), 15);
+    let outage = BriefFault(FaultKind::Error(502), 15);
     let events = "failing changed recovered";
     // Of two faults at the same time, the provider shows the first.
-    let revoked = Fault(FaultKind::Refusal, 30);
+    let revoked = BriefFault(FaultKind::Refusal, 30);
     let alarms = "provider! token! ok-new";
     let with_second_alarm = summary(alarms, alarms, "failing refused changed recovered");
 
     vec![
         scenario(
             "provider down after the connection",
-            &[Block(INTERNET), Wait(20), NewAddress, outage, Unblock, Wait(15)],
+            &[Block(INTERNET), Wait(20), NEW_ADDRESS, outage, Unblock, Wait(15)],
             &summary(
                 "provider! ok-new",
                 "offline! provider! ok-new",
@@ -113,36 +128,35 @@ fn failures_of_the_provider() -> Vec<Scenario> {
         ),
         scenario(
             "revoked token",
-            &[Fault(FaultKind::Refusal, 10), NewAddress, Wait(10), Stop, Start],
+            &[BriefFault(FaultKind::Refusal, 10), NEW_ADDRESS, Wait(10), Restart],
             &summary("token! ok-new", "token! ok-new", events),
         ),
         scenario(
             "restart while the provider is down",
-            &[outage, NewAddress, Wait(12), Stop, Start, Wait(3)],
+            &[outage, NEW_ADDRESS, Wait(12), Restart, Wait(3)],
             &summary("provider! ok-new", "provider! ok-new", events),
         ),
         scenario(
             "revoked token after an outage",
-            &[outage, revoked, NewAddress, Wait(30), Stop, Start],
+            &[outage, revoked, NEW_ADDRESS, Wait(30), Restart],
             &with_second_alarm,
         ),
         scenario(
             "revoked token after an outage and a restart",
-            &[outage, revoked, NewAddress, Wait(13), Stop, Start, Wait(17), Stop, Start],
+            &[outage, revoked, NEW_ADDRESS, Wait(13), Restart, Wait(17), Restart],
             &with_second_alarm,
         ),
         scenario(
             "lost recovery",
             &[
                 outage,
-                NewAddress,
+                NEW_ADDRESS,
                 Wait(14),
                 Block(&[WebService::PushService]),
                 Wait(12),
                 Stop,
                 Unblock,
                 Skip(60),
-                Start,
             ],
             &summary("provider! ok", "provider! ok-new", events),
         ),
@@ -172,10 +186,44 @@ fn word(message: &Value) -> String {
     format!("{}{mark}", known.map_or("other", |(word, ..)| word))
 }
 
-fn summarize(messages: &ReceivedMessages) -> Summary {
-    let words = |target| messages.of(target).into_iter().map(word).collect::<Vec<_>>().join(" ");
+fn target_of(message: &Value) -> &str {
+    message["topic"].as_str().unwrap_or("webhook")
+}
 
-    let mut events = messages.of("webhook");
+fn messages_to<'a>(target: &str, inbox: &'a Inbox) -> Vec<&'a Value> {
+    let messages = inbox.0.iter().map(|(_, message)| message);
+    messages.filter(|message| target_of(message) == target).collect()
+}
+
+fn describe(inbox: &Inbox) -> String {
+    let line = |(at, message): &(Time, Value)| {
+        let text = message.get("message").unwrap_or(&message["text"]);
+        format!("{} {} {} {text}", format_time(*at), target_of(message), message["title"])
+    };
+    inbox.0.iter().map(line).collect::<Vec<_>>().join("\n")
+}
+
+/// The steps begin four minutes after the first check.
+fn run_day(day: &Day, steps: &[Step]) -> Inbox {
+    let config = HomeConfig::of([HOME, NAS].map(NameConfig::ipv4), TARGETS);
+    let config = HomeConfig { lookups: LookupServices::BuiltIn, ..config };
+
+    let mut inbox = Inbox::default();
+    let outcome = day.run(config, Inbox::default(), |home| {
+        home.set_address(home_address(Family::V4, 100));
+        home.add_records(Some("dynflare"));
+        home.take(&[&[Wait(4)], steps, &[Wait(8), Stop]].concat());
+        inbox = std::mem::take(&mut home.referee);
+    });
+    outcome.assert_kept(&day.name);
+    inbox
+}
+
+fn summarize(messages: &Inbox) -> Summary {
+    let words =
+        |target| messages_to(target, messages).into_iter().map(word).collect::<Vec<_>>().join(" ");
+
+    let mut events = messages_to("webhook", messages);
     events.retain(|event| event["record"]["name"] == "home.example.org");
     let kinds: Vec<&str> = events.iter().filter_map(|event| event["kind"].as_str()).collect();
 
@@ -196,14 +244,13 @@ fn people_get_only_true_alarms_and_one_message_when_an_incident_ends() {
         .collect();
 
     let outcomes = labs.run_all(&days, |(scenario, operation), lab| {
-        lab.enter(LabHost::HOME, || {
-            IncidentHome::new(program, lab, *operation).run(scenario.name, &scenario.steps)
-        })
+        let name = format!("incident-{}", scenario.name.replace(' ', "-"));
+        run_day(&Day { program, lab, seed: 0, operation: *operation, name }, &scenario.steps)
     });
 
     let mut differences = Vec::new();
     for ((Scenario { name, with_daemon, from_cron, .. }, operation), messages) in outcomes {
-        println!("# {name}, {operation:?}\n{}", messages.transcript());
+        println!("# {name}, {operation:?}\n{}", describe(&messages));
 
         let expected = if *operation == Operation::Daemon { with_daemon } else { from_cron };
         let actual = summarize(&messages);

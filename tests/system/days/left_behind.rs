@@ -5,12 +5,13 @@
 
 mod week;
 
+use super::home::lookups::LookupServices;
 use dynflare_testkit::cloudflare::FakeRecord;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::lab::{LabHost, NetworkLab};
 use std::fs;
 use std::net::IpAddr;
-use week::{DAYS, SOURCES, for_each_operation, host};
+use week::{DAYS, for_each_operation, host};
 
 const RECORDS: &str = "records = ['cloudflare:example.org:A:home']";
 const VPS: IpAddr = ip(192, 0, 2, 80);
@@ -35,7 +36,7 @@ fn elsewhere(day: u8) -> IpAddr {
 
 #[test]
 fn a_home_only_hears_of_its_forgotten_hostnames_and_only_once() {
-    for_each_operation(|mut week| {
+    for_each_operation(|week| {
         let nginx = Folder::new();
         let sites = |names: &str| {
             let text = format!("http {{ server {{ server_name {names}; }} }}");
@@ -57,7 +58,7 @@ fn a_home_only_hears_of_its_forgotten_hostnames_and_only_once() {
              exclude = ['excluded.example.org'] }}",
             nginx.path().display().to_string()
         );
-        week.start(&config, home(0));
+        week.begin(&config, home(0));
         sites("blog.example.org");
         week.check_at(0, &[20, 40]);
 
@@ -98,34 +99,34 @@ fn a_home_only_hears_of_its_forgotten_hostnames_and_only_once() {
         for label in ["cloud", "paused", "app", "excluded", "sleeping"] {
             assert_eq!(week.addresses(label), [home(0)], "{label}");
         }
-        assert_eq!(week.run("status").matches("  old IP address").count(), 3);
+        assert_eq!(week.command(&["status"]).matches("  old IP address").count(), 3);
 
-        week.run("add cloudflare:example.org:A:cloud --yes");
+        week.command(&["add", "cloudflare:example.org:A:cloud", "--yes"]);
         let [FakeRecord { content, proxied, .. }] = &week.records("cloud")[..] else {
             panic!("the hostname has one record")
         };
         assert_eq!((content, *proxied), (&home(DAYS).to_string(), true));
         week.check_at(DAYS, &[150]);
-        assert_eq!(week.run("status").matches("  old IP address").count(), 2);
+        assert_eq!(week.command(&["status"]).matches("  old IP address").count(), 2);
     });
 }
 
 #[test]
 fn a_laptop_that_leaves_home_each_day_gets_one_message() {
-    for_each_operation(|mut week| {
+    for_each_operation(|week| {
         week.add(host("nas", home(0)));
-        week.start(RECORDS, home(0));
+        week.begin(RECORDS, home(0));
 
         for day in 1..=DAYS {
             week.set_address(elsewhere(day));
             week.check_at(day, &[0, 70]);
-            assert!(week.run("status").contains("nas.example.org"), "day {day}");
+            assert!(week.command(&["status"]).contains("nas.example.org"), "day {day}");
 
             // The router has got a new address in the meantime, and updates its own hostname.
             week.replace(host("nas", home(day)));
             week.set_address(home(day));
             week.check_at(day, &[600, 670]);
-            assert!(!week.run("status").contains("nas.example.org"), "day {day}");
+            assert!(!week.command(&["status"]).contains("nas.example.org"), "day {day}");
         }
 
         let messages = week.announcements();
@@ -135,10 +136,10 @@ fn a_laptop_that_leaves_home_each_day_gets_one_message() {
 
 #[test]
 fn two_balanced_lines_cause_no_message() {
-    for_each_operation(|mut week| {
+    for_each_operation(|week| {
         week.add(host("first-line", home(0)));
         week.add(host("second-line", elsewhere(0)));
-        week.start(RECORDS, home(0));
+        week.begin(RECORDS, home(0));
 
         for day in 1..=DAYS {
             // By chance, all services are reached over the same line.
@@ -152,10 +153,11 @@ fn two_balanced_lines_cause_no_message() {
             }
 
             // Afterwards, two of them use the other line in each check.
-            for (minute, pair) in (25..=90).step_by(5).zip(SOURCES.windows(2).cycle()) {
+            let sources = LookupServices::Distant.paths();
+            for (minute, pair) in (25..=90).step_by(5).zip(sources.windows(2).cycle()) {
                 week.set_address(elsewhere(day));
                 for source in pair {
-                    week.set_answer(source, home(day));
+                    week.servers.set_address(source, home(day));
                 }
                 week.check_at(day, &[minute]);
             }
@@ -167,11 +169,11 @@ fn two_balanced_lines_cause_no_message() {
 
 #[test]
 fn a_vpn_causes_no_message() {
-    for_each_operation(|mut week| {
-        let lab = week.lab;
+    for_each_operation(|week| {
+        let lab = week.day.lab;
         add_vpn(lab);
         week.add(host("exit", EXIT));
-        week.start(RECORDS, home(0));
+        week.begin(RECORDS, home(0));
 
         for day in 1..=DAYS {
             week.replace(host("router", home(day)));
@@ -191,11 +193,11 @@ fn a_vpn_causes_no_message() {
 
 #[test]
 fn with_the_setting_new_sites_follow_but_not_to_a_vpn_whose_address_is_held_back() {
-    for_each_operation(|mut week| {
-        let lab = week.lab;
+    for_each_operation(|week| {
+        let lab = week.day.lab;
         add_vpn(lab);
         week.add(host("exit", EXIT));
-        week.start(&format!("{RECORDS}\nupdate_unlisted = true"), home(0));
+        week.begin(&format!("{RECORDS}\nupdate_unlisted = true"), home(0));
 
         for day in 1..=DAYS {
             week.add(host(&format!("site{day}"), home(day - 1)));

@@ -2,7 +2,7 @@
 
 use super::accounts::{Account, Name, TOKEN};
 use super::clock::{SECOND, Time};
-use super::script::{FaultKind, ProviderFault};
+use super::faults::{FaultKind, ProviderFault};
 use dynflare_core::address::Family;
 use dynflare_testkit::cloudflare::{
     FakeCloudflare, FakePermissions, FakeRecord, FakeResponse, FakeZone, RequestFilter,
@@ -74,7 +74,7 @@ pub(super) struct Providers {
 
 impl Providers {
     /// Providers without records.
-    pub(super) fn new(faults: Vec<ProviderFault>) -> Self {
+    pub(super) fn new() -> Self {
         let [cloudflare, cloudflare_without_zone] = [(); 2].map(|()| {
             let fake = FakeCloudflare::new();
             fake.add_token(TOKEN, FakePermissions::all());
@@ -82,7 +82,7 @@ impl Providers {
         });
         let zone_id = cloudflare.add_zone(FakeZone::new(Account::Cloudflare.zone()));
         Self {
-            faults,
+            faults: Vec::new(),
             cloudflare,
             cloudflare_without_zone,
             zone_id,
@@ -353,7 +353,7 @@ impl Providers {
 
     /// Sets the first value of the address's family at a write-only provider, and returns whether
     /// it has changed. The other values stay.
-    pub(super) fn update(&mut self, name: Name, address: IpAddr) -> bool {
+    fn update(&mut self, name: Name, address: IpAddr) -> bool {
         let is_updated = |record: &&mut AddressRecord| {
             record.name == name && record.address.is_ipv4() == address.is_ipv4()
         };

@@ -41,7 +41,7 @@ pub(super) enum DnsBehavior {
     Silent,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum WebService {
     /// Answers with the address of the machine whose name is the path.
     Address(Family),
@@ -118,6 +118,15 @@ impl Servers {
             updates: Vec::new(),
             requests: Vec::new(),
         }
+    }
+
+    /// Replaces `WEBHOOK`, `PUSH_SERVICE` and `MONITOR` in settings with the URLs of these servers.
+    pub(super) fn insert_urls(&self, settings: &str) -> String {
+        let url = |service| format!("http://{}", self.address_of(service));
+        settings
+            .replace("WEBHOOK", &url(WebService::Webhook))
+            .replace("PUSH_SERVICE", &url(WebService::PushService))
+            .replace("MONITOR", &url(WebService::Monitor))
     }
 
     pub(super) fn address_of(&self, service: WebService) -> SocketAddr {

@@ -3,9 +3,9 @@
 
 use super::accounts::{Account, Name};
 use super::clock::{HOUR, MINUTE, SECOND, Time};
+use super::faults::{FaultKind, ProviderFault};
 use super::program::Operation;
 use super::providers::ProviderRequest;
-use super::script::{FaultKind, ProviderFault};
 use std::net::Ipv4Addr;
 
 /// The longest time for which the program waits for an answer.

@@ -2,8 +2,8 @@
 
 use super::accounts::{Account, Name};
 use super::clock::{Time, format_time};
+use super::faults::ProviderFault;
 use super::providers::ProviderRequest;
-use super::script::ProviderFault;
 
 /// How many lines are shown before a broken promise.
 const SHOWN_LINES: usize = 40;
@@ -35,6 +35,7 @@ pub(super) enum Promise {
     DayCanBeJudged,
 }
 
+#[derive(Default)]
 pub(super) struct DayOutcome {
     /// The first breach of each promise, with its timeline.
     pub(super) breaches: Vec<(Promise, String)>,
@@ -43,6 +44,12 @@ pub(super) struct DayOutcome {
 }
 
 impl DayOutcome {
+    pub(super) fn assert_kept(&self, day: &str) {
+        let breaches: Vec<String> =
+            self.breaches.iter().map(|(promise, text)| format!("{promise:?}: {text}")).collect();
+        assert!(breaches.is_empty(), "{day}: {}", breaches.join("\n\n"));
+    }
+
     /// Turns a panic into a breach, so that the other days continue.
     pub(super) fn note_panic(&mut self, now: Time, result: std::thread::Result<()>) {
         let Err(panic) = result else { return };
@@ -59,18 +66,15 @@ struct Line {
     text: String,
 }
 
+#[derive(Default)]
 pub(super) struct Timeline {
     lines: Vec<Line>,
-    pub(super) breaches: Vec<(Promise, String)>,
+    breaches: Vec<(Promise, String)>,
 }
 
 impl Timeline {
-    pub(super) fn new(faults: &[ProviderFault]) -> Self {
-        let mut timeline = Self { lines: Vec::new(), breaches: Vec::new() };
-        for fault in faults {
-            timeline.note_fault(*fault);
-        }
-        timeline
+    pub(super) fn take_outcome(&mut self) -> DayOutcome {
+        DayOutcome { breaches: std::mem::take(&mut self.breaches), outage_delays: Vec::new() }
     }
 
     pub(super) fn note_fault(

@@ -18,11 +18,7 @@ pub(super) fn is_wanted() -> bool {
 }
 
 /// Writes the requests to the providers, the program's output, and its stored files.
-pub(super) fn write_transcript<'a>(
-    name: &str,
-    servers: &Servers,
-    installations: impl IntoIterator<Item = &'a Installation>,
-) {
+pub(super) fn write_transcript(name: &str, servers: &Servers, installations: &[Installation]) {
     let Some(folder) = variable(VARIABLE) else { return };
 
     // Accounts work at the same time, so only the order within each of them is certain.
@@ -32,7 +28,7 @@ pub(super) fn write_transcript<'a>(
         let requests = servers.requests.iter().filter(|(own, _)| *own == account);
         lines.extend(requests.map(|(_, request)| request.clone()));
     }
-    lines.extend(installations.into_iter().map(Installation::transcript));
+    lines.extend(installations.iter().map(Installation::transcript));
 
     fs::create_dir_all(&folder).expect("the folder for transcripts can be created");
     let file = Path::new(&folder).join(format!("{name}.txt"));

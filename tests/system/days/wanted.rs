@@ -17,7 +17,8 @@ mod summary;
 use super::clock::{HOUR, MINUTE, Time};
 use super::labs::DayLabs;
 use super::program::{Operation, TestedProgram};
-use super::variable;
+use super::suite::Day;
+use super::{seeds, variable};
 use day::run_day;
 use dynflare_testkit::length::length;
 use setup::WantedSetup;
@@ -45,13 +46,16 @@ impl Sample {
 #[test]
 fn wanted_addresses_change_nothing_in_a_day() {
     let Some(labs) = DayLabs::new() else { return };
-    let Some(program) = TestedProgram::new() else { return };
+    let Some(program) = &TestedProgram::new() else { return };
 
     let is_writing = variable("DYNFLARE_WRITE_SAMPLES").is_some();
     let periods = if is_writing { &PERIODS[..] } else { length(&PERIODS[..1], &PERIODS[..]) };
     let samples = samples();
     let outcomes = labs.run_all(&samples, |sample, lab| {
-        run_day(&program, lab, &WantedSetup::read(&sample.setup_file), sample.operation, periods)
+        let setup = sample.setup_file.file_stem().expect("a file").display();
+        let name = format!("wanted-{setup}");
+        let day = Day { program, lab, seed: seeds().start, operation: sample.operation, name };
+        run_day(&day, &WantedSetup::read(&sample.setup_file), periods)
     });
 
     let mut differences = Vec::new();

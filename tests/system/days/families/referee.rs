@@ -1,13 +1,14 @@
 //! Checks the promises of a day with both families. It only knows what has happened in the home and
 //! at the providers, and what the program has reported.
 
-use super::config::{FamilyConfig, FamilyUsage, UsageChange, record_type};
 use crate::days::accounts::{Account, Name};
 use crate::days::clock::{HOUR, SECOND, Time, format_time};
-use crate::days::processes::ServerObserver;
+use crate::days::faults::FaultKind;
+use crate::days::home::config::{FamilyUsage, HomeConfig, TaskCommand, UsageChange, record_type};
 use crate::days::providers::{ProviderRequest, Providers};
-use crate::days::script::FaultKind;
+use crate::days::referee::{Observation, Referee};
 use crate::days::servers::{DnsBehavior, ServerEvent};
+use crate::days::step::Step;
 use crate::days::timeline::{DayOutcome, Promise, Timeline};
 use domain::base::Rtype;
 use dynflare_core::address::Family;
@@ -22,7 +23,7 @@ const PUBLICATION_TIME: Time = SECOND;
 
 /// One family of a name.
 #[derive(Clone, Copy)]
-pub(super) struct FamilyRecord {
+struct FamilyRecord {
     name: Name,
     family: Family,
     usage: FamilyUsage,
@@ -47,7 +48,7 @@ impl FamilyRecord {
     }
 }
 
-pub(super) struct FamilyReferee {
+pub(crate) struct FamilyReferee {
     records: Vec<FamilyRecord>,
     /// The addresses that the home has now.
     addresses: BTreeMap<Family, IpAddr>,
@@ -59,11 +60,15 @@ pub(super) struct FamilyReferee {
     requests_before_retry: usize,
     /// The queries for the addresses of the names.
     pub(super) queries: Vec<(Time, Family)>,
+    /// The records in the report of the last run from cron.
+    pub(super) last_results: Value,
+    /// The record that the last task was about, as it was before.
+    before_task: Option<FamilyRecord>,
     pub(super) timeline: Timeline,
 }
 
 impl FamilyReferee {
-    pub(super) fn new(config: &FamilyConfig) -> Self {
+    pub(crate) fn new(config: &HomeConfig) -> Self {
         let mut records = Vec::new();
         for own in &config.names {
             records.extend(Family::BOTH.map(|family| FamilyRecord {
@@ -87,15 +92,13 @@ impl FamilyReferee {
             requests: Vec::new(),
             requests_before_retry: 0,
             queries: Vec::new(),
-            timeline: Timeline::new(&[]),
+            last_results: Value::Null,
+            before_task: None,
+            timeline: Timeline::default(),
         }
     }
 
-    pub(super) fn finish(self) -> DayOutcome {
-        DayOutcome { breaches: self.timeline.breaches, outage_delays: Vec::new() }
-    }
-
-    pub(super) fn note_address(&mut self, now: Time, family: Family, address: Option<IpAddr>) {
+    fn note_address(&mut self, now: Time, family: Family, address: Option<IpAddr>) {
         let text = if let Some(address) = address {
             self.addresses.insert(family, address);
             format!("new address {address}")
@@ -106,44 +109,49 @@ impl FamilyReferee {
         self.timeline.note(now, None, text);
     }
 
-    pub(super) fn note_dns(&mut self, now: Time, behavior: DnsBehavior) {
-        self.dns = behavior;
-        self.timeline.note(now, None, format!("DNS becomes {behavior:?}"));
-    }
-
-    pub(super) fn note_usage(&mut self, now: Time, change: UsageChange, origin: &str) {
+    fn note_usage(&mut self, now: Time, change: UsageChange, origin: &str) {
         let UsageChange { name, family, usage } = change;
         self.record_mut(name, family).usage = usage;
         self.note(now, name, family, &format!("becomes {usage:?} {origin}"));
     }
 
     /// A reload, `--retry-stopped` and `set` each allow another request after `nohost`.
-    pub(super) fn note_retry(&mut self) {
+    fn note_retry(&mut self) {
         self.requests_before_retry = self.requests.len();
     }
 
     /// A new password must be tried, so the count of needless requests starts again.
-    pub(super) fn note_password(&mut self, now: Time, account: Account, origin: &str) {
-        self.timeline.note(now, Some(account), format!("the password changes {origin}"));
+    fn note_password(&mut self, account: Account) {
         self.needless_requests.retain(|(name, _)| name.account != account);
         self.note_retry();
     }
 
-    /// Whether a record of the account lacks its current address.
-    pub(super) fn is_update_due(&self, account: Account) -> bool {
-        let mut records = self.records.iter().filter(|record| record.name.account == account);
-        records.any(|record| {
-            self.current_address(*record).is_some_and(|current| record.address != Some(current))
-        })
-    }
-
     /// After `set NAME type=…`, the record of the other type is no longer the program's.
-    pub(super) fn note_release(&mut self, name: Name, family: Family) {
-        self.record_mut(name, family).accepted = None;
+    fn note_task_start(&mut self, now: Time, change: UsageChange, command: TaskCommand) {
+        self.before_task = Some(self.record(change.name, change.family));
+        self.note_usage(now, change, "with a task");
+        self.note_retry();
+
+        if change.usage == FamilyUsage::Removed && command == TaskCommand::Set {
+            self.record_mut(change.name, change.family).accepted = None;
+        }
     }
 
-    /// Takes back a new usage and a release, because the command has failed.
-    pub(super) fn undo_usage(&mut self, now: Time, earlier: FamilyRecord) {
+    /// Other commands only release that record after their own update.
+    fn note_task_success(&mut self, change: UsageChange, command: TaskCommand) {
+        let is_released = match command {
+            TaskCommand::Add => change.usage == FamilyUsage::Removed,
+            TaskCommand::SetKeepingRecords => change.name.account != Account::Inwx,
+            TaskCommand::Set | TaskCommand::Remove => false,
+        };
+        if is_released {
+            self.record_mut(change.name, change.family).accepted = None;
+        }
+    }
+
+    /// Takes back the new usage and the release.
+    fn note_task_failure(&mut self, now: Time) {
+        let earlier = self.before_task.take().expect("the task has started");
         let FamilyRecord { name, family, usage, accepted, .. } = earlier;
         self.note_usage(now, UsageChange { name, family, usage }, "again");
 
@@ -151,7 +159,7 @@ impl FamilyReferee {
         record.accepted = record.accepted.or(accepted);
     }
 
-    pub(super) fn note_outside_change(
+    fn note_outside_change(
         &mut self,
         now: Time,
         name: Name,
@@ -171,7 +179,7 @@ impl FamilyReferee {
     }
 
     /// Judges the JSON of a run or of the status.
-    pub(super) fn judge_report(&mut self, now: Time, report: &Value, origin: &str) {
+    fn judge_report(&mut self, now: Time, report: &Value, origin: &str) {
         let entries = report["records"].as_array().filter(|entries| !entries.is_empty());
         for entry in entries.unwrap_or_else(|| panic!("no records: {report}")) {
             let name = entry["name"].as_str().and_then(Name::find).expect("a name of the day");
@@ -370,7 +378,7 @@ impl FamilyReferee {
         self.records.iter().position(is_record).expect("a configured name")
     }
 
-    pub(super) fn record(&self, name: Name, family: Family) -> FamilyRecord {
+    fn record(&self, name: Name, family: Family) -> FamilyRecord {
         self.records[self.index_of(name, family)]
     }
 
@@ -388,26 +396,65 @@ impl FamilyReferee {
         let text = format!("{} {text}", record_type(record.family));
         self.timeline.note_breach(now, promise, record.name, &text);
     }
-}
 
-impl ServerObserver for FamilyReferee {
-    fn note_server_event(&mut self, event: ServerEvent, now: Time, providers: &Providers) {
+    fn note_server_event(&mut self, event: &ServerEvent, now: Time, providers: &Providers) {
         match event {
             ServerEvent::Provider(request) => {
-                self.timeline.note_request(&request);
+                self.timeline.note_request(request);
                 for name in &request.names {
-                    self.judge_request(&request, *name, providers);
+                    self.judge_request(request, *name, providers);
                 }
-                self.requests.push(request);
+                self.requests.push(request.clone());
             }
             ServerEvent::DnsQuery(name, rtype) => {
-                if Name::find(&name).is_some() && rtype != Rtype::NS {
-                    let family = if rtype == Rtype::A { Family::V4 } else { Family::V6 };
+                if Name::find(name).is_some() && *rtype != Rtype::NS {
+                    let family = if *rtype == Rtype::A { Family::V4 } else { Family::V6 };
                     self.queries.push((now, family));
                 }
             }
             ServerEvent::Lookup(..) | ServerEvent::Notification(_) | ServerEvent::Ping(_) => {}
         }
+    }
+}
+
+impl Referee for FamilyReferee {
+    fn observe(&mut self, observation: Observation, now: Time, providers: &Providers) {
+        match observation {
+            Observation::Step(step) => {
+                self.timeline.note(now, None, format!("{step:?}"));
+                if let Step::Dns(behavior) = step {
+                    self.dns = behavior;
+                }
+            }
+            Observation::Address(family, address) => self.note_address(now, family, address),
+            Observation::Fault(fault) => self.timeline.note_fault(fault),
+            Observation::OutsideChange(name, family, address) => {
+                self.note_outside_change(now, name, family, address);
+            }
+            Observation::Server(event) => self.note_server_event(event, now, providers),
+            Observation::Edit(change) => self.note_usage(now, change, "in the file"),
+            Observation::NewPassword(account) => self.note_password(account),
+            Observation::Retry => self.note_retry(),
+            Observation::TaskStart(change, command) => self.note_task_start(now, change, command),
+            Observation::TaskSuccess(change, command) => self.note_task_success(change, command),
+            Observation::TaskFailure => self.note_task_failure(now),
+            Observation::SideEffect(name, text) => {
+                self.timeline.note_breach(now, Promise::TaskLeavesOtherRecords, name, text);
+            }
+            Observation::RepeatEffect(name, text) => {
+                self.timeline.note_breach(now, Promise::RepeatedTaskChangesNothing, name, text);
+            }
+            Observation::Run { report: Some(report), .. } => {
+                self.judge_report(now, report, "the run");
+                self.last_results = report["records"].clone();
+            }
+            Observation::Status(status) => self.judge_report(now, status, "the status"),
+            _ => {}
+        }
+    }
+
+    fn finish(&mut self) -> DayOutcome {
+        self.timeline.take_outcome()
     }
 }
 

@@ -1,11 +1,12 @@
-//! What can happen in a day with both families, and what happens in the day of a seed.
+//! The addresses of a day with both families, and what happens in the day of a seed.
 
-use super::config::{FamilyConfig, FamilyUsage, NameConfig, TaskCommand, UsageChange};
 use crate::days::accounts::{Account, Name};
 use crate::days::clock::{HOUR, Time};
-use crate::days::processes::STEP;
-use crate::days::script::{FaultKind, RefusedAddresses, pick};
-use crate::days::servers::DnsBehavior;
+use crate::days::faults::{FaultKind, RefusedAddresses};
+use crate::days::home::STEP;
+use crate::days::home::config::{FamilyUsage, HomeConfig, NameConfig, TaskCommand, UsageChange};
+use crate::days::step::{Step, Trouble};
+use crate::days::suite::pick;
 use dynflare_core::address::Family;
 use dynflare_core::pacing::random::Random;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
@@ -41,41 +42,11 @@ pub(super) const fn foreign(family: Family) -> IpAddr {
     }
 }
 
-#[derive(Clone, Copy, Debug)]
-pub(super) enum FamilyEvent {
-    /// An IPv6 address also ends a time without IPv6.
-    NewAddress(IpAddr),
-    Ipv6Loss,
-    Restart,
-    /// The user edits the file, and reloads the daemon.
-    Edit(Name, Family, FamilyUsage),
-    /// The user runs `set`, or edits the file if no command makes this change.
-    Set(Name, Family, FamilyUsage),
-    /// The same with any command.
-    Task(UsageChange, TaskCommand),
-    /// The user runs `login` with a new password.
-    Login(Account),
-    /// The user writes a new password into the file, and reloads the daemon.
-    NewPassword(Account),
-    /// The user repeats the task of the previous event, if it has succeeded.
-    Repeat,
-    /// The user ends all waits after refusals.
-    Retry,
-    /// The user deletes a record at the provider.
-    Deletion(Name, Family),
-    /// The user or another client gives a record this address.
-    Replacement(Name, IpAddr),
-    /// The provider refuses requests for this time.
-    Fault(Name, FaultKind, Time),
-    Dns(DnsBehavior),
-    ReadOnlyState,
-}
-
 pub(super) struct FamilyScript {
     /// At the start of the day.
-    pub(super) config: FamilyConfig,
+    pub(super) config: HomeConfig,
     /// Events that happen together, and the time that passes after them.
-    pub(super) episodes: Vec<(Vec<FamilyEvent>, Time)>,
+    pub(super) episodes: Vec<(Vec<Step>, Time)>,
 }
 
 impl FamilyScript {
@@ -96,7 +67,7 @@ impl FamilyScript {
 struct ScriptWriter {
     random: Random,
     /// What the configuration is if all commands succeed.
-    config: FamilyConfig,
+    config: HomeConfig,
     /// For each name, the family that most of its events are about.
     main_families: Vec<Family>,
     last_ipv4: u8,
@@ -107,7 +78,7 @@ struct ScriptWriter {
 impl ScriptWriter {
     fn new(seed: u64) -> Self {
         let mut random = Random::new(seed);
-        let mut config = FamilyConfig::new(&[]);
+        let mut config = HomeConfig::new(&[]);
         let mut main_families = Vec::new();
         for name in ACCOUNTS.into_iter().flat_map(Account::names) {
             let ipv6 = if random.chance(1, 5) { FamilyUsage::Removed } else { FamilyUsage::Active };
@@ -125,14 +96,14 @@ impl ScriptWriter {
     }
 
     /// Some servers never accept IPv6, or two addresses.
-    fn first_refusals(&mut self) -> Vec<FamilyEvent> {
+    fn first_refusals(&mut self) -> Vec<Step> {
         let mut events = Vec::new();
         for NameConfig { name, .. } in &self.config.names {
             if self.random.chance(1, 8) {
                 let refused =
                     pick(&[RefusedAddresses::Ipv6, RefusedAddresses::Two], &mut self.random);
                 let reply = pick(&REPLIES, &mut self.random);
-                events.push(FamilyEvent::Fault(
+                events.push(Step::NameFault(
                     *name,
                     FaultKind::BadAddress(refused, reply),
                     24 * HOUR,
@@ -142,32 +113,32 @@ impl ScriptWriter {
         events
     }
 
-    fn line_events(&mut self) -> Vec<FamilyEvent> {
+    fn line_events(&mut self) -> Vec<Step> {
         let mut events = Vec::new();
         if self.random.chance(2, 3) {
             self.last_ipv4 += 1;
-            events.push(FamilyEvent::NewAddress(ipv4(self.last_ipv4)));
+            events.push(Step::NewAddress(ipv4(self.last_ipv4)));
         }
 
         if self.has_ipv6 && self.random.chance(1, 3) {
             self.has_ipv6 = false;
-            events.push(FamilyEvent::Ipv6Loss);
+            events.push(Step::Begin(Trouble::Ipv6Loss));
         } else if events.is_empty() || self.random.chance(1, 4) {
             // IPv6 can come back with its previous prefix.
             if self.has_ipv6 || self.random.chance(2, 3) {
                 self.last_prefix += 1;
             }
             self.has_ipv6 = true;
-            events.push(FamilyEvent::NewAddress(ipv6(self.last_prefix)));
+            events.push(Step::NewAddress(ipv6(self.last_prefix)));
         }
 
         if self.random.chance(1, 6) {
-            events.push(FamilyEvent::Restart);
+            events.push(Step::Restart);
         }
         events
     }
 
-    fn name_events(&mut self) -> Vec<FamilyEvent> {
+    fn name_events(&mut self) -> Vec<Step> {
         let mut events = Vec::new();
         for (own, family) in self.config.names.clone().into_iter().zip(self.main_families.clone()) {
             let name = own.name;
@@ -177,8 +148,8 @@ impl ScriptWriter {
                     events.push(self.usage_event(own, family));
                     self.repeat_sometimes(&mut events);
                 }
-                4..8 => events.push(FamilyEvent::Deletion(name, changed_family)),
-                8..10 => events.push(FamilyEvent::Replacement(name, foreign(changed_family))),
+                4..8 => events.push(Step::Deletion(name, changed_family)),
+                8..10 => events.push(Step::Replacement(name, foreign(changed_family))),
                 10 => events.push(self.refusal(name)),
                 _ => {}
             }
@@ -186,9 +157,9 @@ impl ScriptWriter {
 
         for account in ACCOUNTS {
             match self.random.below(12) {
-                0 => events.push(FamilyEvent::NewPassword(account)),
+                0 => events.push(Step::NewPassword(account)),
                 1 => {
-                    events.push(FamilyEvent::Login(account));
+                    events.push(Step::Login(account));
                     self.repeat_sometimes(&mut events);
                 }
                 _ => {}
@@ -196,18 +167,18 @@ impl ScriptWriter {
         }
 
         if self.random.chance(1, 6) {
-            events.push(FamilyEvent::Retry);
+            events.push(Step::Retry);
         }
         events
     }
 
-    fn repeat_sometimes(&mut self, events: &mut Vec<FamilyEvent>) {
+    fn repeat_sometimes(&mut self, events: &mut Vec<Step>) {
         if self.random.chance(1, 3) {
-            events.push(FamilyEvent::Repeat);
+            events.push(Step::Repeat);
         }
     }
 
-    fn usage_event(&mut self, own: NameConfig, family: Family) -> FamilyEvent {
+    fn usage_event(&mut self, own: NameConfig, family: Family) -> Step {
         use FamilyUsage::{Active, Paused, Removed};
         use TaskCommand::{Add, Remove, Set, SetKeepingRecords};
 
@@ -223,15 +194,15 @@ impl ScriptWriter {
         commands.retain(|command| self.config.command_line(change, *command).is_some());
         if commands.is_empty() || self.random.chance(1, 3) {
             self.config.apply(change);
-            return FamilyEvent::Edit(own.name, family, usage);
+            return Step::Edit(own.name, family, usage);
         }
 
         let command = pick(&commands, &mut self.random);
         self.config.apply_task(change, command);
-        FamilyEvent::Task(change, command)
+        Step::Task(change, command)
     }
 
-    fn refusal(&mut self, name: Name) -> FamilyEvent {
+    fn refusal(&mut self, name: Name) -> Step {
         let reply = pick(&REPLIES, &mut self.random);
         let kinds = [
             FaultKind::Refusal,
@@ -240,6 +211,6 @@ impl ScriptWriter {
             FaultKind::BadAddress(RefusedAddresses::Only(ipv6(self.last_prefix + 1)), reply),
         ];
         let kind = pick(&kinds, &mut self.random);
-        FamilyEvent::Fault(name, kind, pick(&REFUSAL_DURATIONS, &mut self.random))
+        Step::NameFault(name, kind, pick(&REFUSAL_DURATIONS, &mut self.random))
     }
 }

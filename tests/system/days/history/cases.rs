@@ -1,18 +1,22 @@
 //! Single situations in the home of the random days.
 
-use super::home::{HistoryHome, HomeOptions, UNLISTED};
 use super::reports::{Cause, Line};
-use super::script::Step::{
-    Begin, CheckNow, CorrectListed, CorrectUnlisted, End, NewAddresses, PowerCut, Restart, Wait,
-};
-use super::script::Trouble::{FullOutage, Ipv6Loss, ProviderOutage, ReadOnlyDomain, RevokedToken};
-use super::script::{HOME, Hostnames};
+use super::script::Hostnames;
+use super::{HistoryHome, config, run_day};
+use crate::days::accounts::HOME;
 use crate::days::clock::{HOUR, MINUTE, SECOND};
-use crate::days::labs::new_lab;
-use crate::days::program::{Operation, TestedProgram};
+use crate::days::home::{MAIN, UNLISTED};
+use crate::days::program::Operation;
 use crate::days::servers::{DnsBehavior, WebService};
+use crate::days::step::Step::{
+    Begin, CheckNow, CorrectListed, CorrectUnlisted, End, NewAddresses, PowerCut, Restart, Stop,
+    Wait,
+};
+use crate::days::step::Trouble::{
+    FullOutage, Ipv6Loss, ProviderOutage, ReadOnlyDomain, RevokedToken,
+};
+use crate::days::suite::run_scripted;
 use dynflare_testkit::cloudflare::FakeRecord;
-use dynflare_testkit::lab::LabHost;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::time::SystemTime;
@@ -21,16 +25,16 @@ fn in_home(
     operation: Operation,
     hostnames: Hostnames,
     settings: &str,
-    test: impl Fn(HistoryHome) + Sync,
+    test: impl Fn(&mut HistoryHome) + Sync,
 ) {
-    let Some(program) = &TestedProgram::new() else { return };
-    let Some(lab) = &new_lab() else { return };
-
-    let options = HomeOptions { program, lab, seed: 0, operation, hostnames };
-    lab.enter(LabHost::HOME, || test(HistoryHome::new(&options, settings)));
+    run_scripted(&[operation], |day| run_day(day, config(hostnames, settings), &test));
 }
 
-fn in_both_operations(hostnames: Hostnames, settings: &str, test: impl Fn(HistoryHome) + Sync) {
+fn in_both_operations(
+    hostnames: Hostnames,
+    settings: &str,
+    test: impl Fn(&mut HistoryHome) + Sync,
+) {
     for operation in Operation::ALL {
         in_home(operation, hostnames, settings, &test);
     }
@@ -39,7 +43,7 @@ fn in_both_operations(hostnames: Hostnames, settings: &str, test: impl Fn(Histor
 impl HistoryHome<'_> {
     /// The alarms and warnings about this hostname since the last call.
     fn take_alarms(&mut self, name: &str) -> Vec<Value> {
-        let mut events = std::mem::take(&mut self.processes.observer.notifications);
+        let mut events = std::mem::take(&mut self.referee.notifications);
         events.retain(|event| event["kind"] == "failing" || event["kind"] == "refused");
         events.retain(|event| event["record"]["name"] == name);
         events
@@ -62,13 +66,13 @@ impl HistoryHome<'_> {
     /// Lets the clock jump in steps that are too short for a gap.
     fn skip_hours(&mut self, hours: u64) {
         for _ in 0..hours {
-            self.processes.now += HOUR - MINUTE;
+            self.now += HOUR - MINUTE;
             self.pass(MINUTE);
         }
     }
 
     fn modification_times(&self) -> BTreeMap<String, SystemTime> {
-        let files = self.installation.state_directory().read_dir().expect("a state directory");
+        let files = self.installation().state_directory().read_dir().expect("a state directory");
         let time = |file: std::fs::DirEntry| {
             let modified = file.metadata().and_then(|metadata| metadata.modified());
             (file.file_name().to_string_lossy().into_owned(), modified.expect("a time"))
@@ -83,7 +87,7 @@ const BLOCKED_UDP: &str = "pool = ['one', 'two', 'three', 'stun:127.0.0.1:3478']
 #[test]
 fn a_nightly_reconnect_between_two_checks_only_turns_the_banner_amber() {
     for settings in ["", BLOCKED_UDP] {
-        in_home(Operation::Daemon, Hostnames::Ipv4, settings, |mut home| {
+        in_home(Operation::Daemon, Hostnames::Ipv4, settings, |home| {
             home.take(&[Wait(10)]);
             assert!(home.page("/").contains("banner is-good"), "{settings}");
 
@@ -97,7 +101,7 @@ fn a_nightly_reconnect_between_two_checks_only_turns_the_banner_amber() {
             }
 
             assert_eq!(home.problems(), [""; 0]);
-            let referee = &home.processes.observer;
+            let referee = &home.referee;
             assert!(referee.notifications.iter().all(|event| event["kind"] == "changed"));
             assert!(
                 !referee.pings.is_empty()
@@ -110,7 +114,7 @@ fn a_nightly_reconnect_between_two_checks_only_turns_the_banner_amber() {
 /// Requests fall back to IPv4, so a broken IPv6 does not excuse the provider.
 #[test]
 fn an_outage_of_the_provider_is_not_blamed_on_a_missing_ipv6() {
-    in_home(Operation::Cron, Hostnames::DualStack, "", |mut home| {
+    in_home(Operation::Cron, Hostnames::DualStack, "", |home| {
         home.take(&[Wait(5), Begin(Ipv6Loss), Wait(20), Begin(ProviderOutage), NewAddresses]);
         home.take(&[Wait(20), End(ProviderOutage), End(Ipv6Loss), Wait(5)]);
 
@@ -121,7 +125,7 @@ fn an_outage_of_the_provider_is_not_blamed_on_a_missing_ipv6() {
 
 #[test]
 fn an_idle_daemon_only_writes_its_hourly_sign_of_life() {
-    in_home(Operation::Daemon, Hostnames::DualStack, "", |mut home| {
+    in_home(Operation::Daemon, Hostnames::DualStack, "", |home| {
         home.take(&[Wait(20)]);
         let mut before = home.modification_times();
 
@@ -137,11 +141,11 @@ fn an_idle_daemon_only_writes_its_hourly_sign_of_life() {
 
 #[test]
 fn a_daemon_that_was_suspended_has_a_gap_and_repeats_no_alarm() {
-    in_home(Operation::Daemon, Hostnames::Ipv4, "", |mut home| {
+    in_home(Operation::Daemon, Hostnames::Ipv4, "", |home| {
         home.take(&[Wait(5), Begin(RevokedToken), CheckNow, Wait(70)]);
         assert_eq!(home.take_alarms(&HOME.to_string()).len(), 1);
 
-        home.processes.now += 30 * HOUR;
+        home.now += 30 * HOUR;
         home.take(&[Wait(5), PowerCut(5), Wait(5), End(RevokedToken), Wait(1)]);
         assert_eq!(home.take_alarms(&HOME.to_string()), [Value::Null; 0]);
 
@@ -156,11 +160,11 @@ fn a_daemon_that_was_suspended_has_a_gap_and_repeats_no_alarm() {
 
 #[test]
 fn each_further_address_causes_an_alarm_but_only_one_in_six_hours() {
-    in_both_operations(Hostnames::Ipv4, "", |mut home| {
+    in_both_operations(Hostnames::Ipv4, "", |home| {
         home.take(&[Wait(15), Begin(RevokedToken), CheckNow, Wait(6), NewAddresses, Wait(6)]);
         assert_eq!(home.take_unpublished(), ["203.0.113.2"]);
 
-        home.take(&[CorrectListed, NewAddresses, Wait(6), NewAddresses]);
+        home.take(&[CorrectListed(HOME), NewAddresses, Wait(6), NewAddresses]);
         home.skip_hours(5);
         assert_eq!(home.take_unpublished(), [""; 0]);
         let status = home.command(&["status", &HOME.to_string()]);
@@ -180,8 +184,8 @@ fn a_lagging_or_private_zone_does_not_make_a_failing_record_outdated() {
         (DnsBehavior::Delayed(4 * MINUTE), &[NewAddresses, Wait(5), NewAddresses, CheckNow][..]),
         (DnsBehavior::Parked, &[Wait(10)]),
     ] {
-        in_home(Operation::Cron, Hostnames::Ipv4, "", |mut home| {
-            home.processes.servers.dns_behavior = dns;
+        in_home(Operation::Cron, Hostnames::Ipv4, "", |home| {
+            home.servers.dns_behavior = dns;
             home.take(steps);
 
             home.take(&[Begin(RevokedToken), CheckNow]);
@@ -194,21 +198,21 @@ fn a_lagging_or_private_zone_does_not_make_a_failing_record_outdated() {
 
 #[test]
 fn a_failing_record_is_not_looked_up_without_confirm() {
-    in_home(Operation::Cron, Hostnames::Ipv4, "confirm = false", |mut home| {
+    in_home(Operation::Cron, Hostnames::Ipv4, "confirm = false", |home| {
         home.take(&[Wait(10), Begin(RevokedToken), NewAddresses, Wait(10)]);
         assert_eq!(home.take_unpublished(), ["203.0.113.2"]);
-        assert_eq!(home.processes.observer.requests[1], 0);
+        assert_eq!(home.referee.dns_queries, 0);
     });
 }
 
 #[test]
 fn doctor_knows_the_last_address_of_a_proxied_site_whose_token_has_expired() {
-    in_home(Operation::Cron, Hostnames::Ipv4, "", |mut home| {
+    in_home(Operation::Cron, Hostnames::Ipv4, "", |home| {
         home.take(&[Wait(10), Begin(RevokedToken), NewAddresses, Wait(5)]);
 
         for arguments in [&["doctor", "nas.example.org:443"][..], &["doctor"]] {
-            let code = home.processes.wait_for_end(home.start(arguments));
-            let output = home.installation.output() + &home.installation.errors();
+            let code = home.run_command(arguments);
+            let output = home.installation().output() + &home.installation().errors();
             assert_eq!(code, 1, "{output}");
             assert!(
                 output.contains("should have 203.0.113.2, but last had 203.0.113.1"),
@@ -220,7 +224,7 @@ fn doctor_knows_the_last_address_of_a_proxied_site_whose_token_has_expired() {
 
 #[test]
 fn a_domain_that_cannot_be_written_has_a_problem_until_the_setting_is_turned_off() {
-    in_both_operations(Hostnames::Ipv4, "update_unlisted = true", |mut home| {
+    in_both_operations(Hostnames::Ipv4, "update_unlisted = true", |home| {
         home.take(&[Wait(5), NewAddresses, Wait(6)]);
         let status = home.command(&["status", UNLISTED]);
         assert!(status.contains("A is not listed; Dynflare has set it to 203.0.113.2"), "{status}");
@@ -233,10 +237,10 @@ fn a_domain_that_cannot_be_written_has_a_problem_until_the_setting_is_turned_off
         assert!(status.contains("cause: Dynflare has given up"), "{status}");
         assert!(status.contains("hint: correct shop.example.com at Cloudflare"), "{status}");
         assert!(!status.contains("does not update"), "{status}");
-        assert!(!home.processes.observer.pings.iter().any(|ping| ping.contains("fail")));
+        assert!(!home.referee.pings.iter().any(|ping| ping.contains("fail")));
 
-        let config = home.installation.config().replace("unlisted = true", "unlisted = false");
-        home.installation.write_config(&config);
+        let config = home.installation().config().replace("unlisted = true", "unlisted = false");
+        home.installation().write_config(&config);
         home.take(&[Wait(6)]);
         let end = "hostnames failed for 2 hours, until the setting was turned off";
         assert!(matches!(&home.problems()[..], [only] if only.contains(end)));
@@ -245,13 +249,13 @@ fn a_domain_that_cannot_be_written_has_a_problem_until_the_setting_is_turned_off
 
 #[test]
 fn a_hostname_that_is_left_behind_again_is_in_the_history_without_a_second_message() {
-    in_both_operations(Hostnames::Ipv4, "", |mut home| {
+    in_both_operations(Hostnames::Ipv4, "", |home| {
         home.take(&[Wait(5)]);
         for (alarms, warnings) in [(1, 1), (0, 2)] {
             home.take(&[NewAddresses, Wait(6)]);
             home.skip_hours(2);
             assert!(home.command(&["status"]).contains(UNLISTED));
-            if home.processes.daemon(0).is_some() {
+            if home.has_daemon(MAIN) {
                 let page = home.page("/");
                 assert!(page.contains("banner is-warning"));
                 assert!(page.contains("Not all hostnames have your current IP address"));
@@ -268,17 +272,17 @@ fn a_hostname_that_is_left_behind_again_is_in_the_history_without_a_second_messa
 
 #[test]
 fn a_refused_hostname_gets_one_alarm_even_if_ipv6_starts_late() {
-    in_both_operations(Hostnames::Mixed, "", |mut home| {
-        let config = home.installation.config().replace("A+AAAA:home", "A+AAAA:vpn");
-        let server = home.processes.servers.address_of(WebService::Webhook);
+    in_both_operations(Hostnames::Mixed, "", |home| {
+        let config = home.installation().config().replace("A+AAAA:home", "A+AAAA:vpn");
+        let server = home.servers.address_of(WebService::Webhook);
         let phone = format!("[notify.ntfy]\ntopic = 'phone'\nbase_url = 'http://{server}'");
-        home.installation.write_config(&format!("{config}\n{phone}"));
-        let cloudflare = home.processes.servers.providers.cloudflare();
+        home.installation().write_config(&format!("{config}\n{phone}"));
+        let cloudflare = home.servers.providers.cloudflare();
         cloudflare
             .add_record("example.org", FakeRecord::new("CNAME", "vpn.example.org", "example.net"));
 
         home.take(&[Begin(Ipv6Loss), Wait(5), End(Ipv6Loss), Wait(6)]);
-        let mut messages = home.processes.observer.notifications.clone();
+        let mut messages = home.referee.notifications.clone();
         messages.retain(|one| one["topic"] == "phone" && one.to_string().contains("vpn"));
         assert_eq!(messages.len(), 1, "{messages:?}");
         assert!(!messages[0].to_string().contains("cannot tell"), "{messages:?}");
@@ -294,15 +298,15 @@ fn a_refused_hostname_gets_one_alarm_even_if_ipv6_starts_late() {
 
 #[test]
 fn a_lost_ipv6_address_ends_its_period_after_the_grace_period() {
-    in_both_operations(Hostnames::DualStack, "", |mut home| {
+    in_both_operations(Hostnames::DualStack, "", |home| {
         let losses =
-            |home: &HistoryHome| home.installation.history().matches("address-lost").count();
+            |home: &HistoryHome| home.installation().history().matches("address-lost").count();
 
         home.take(&[Wait(5), Begin(Ipv6Loss), Wait(6), End(Ipv6Loss), Wait(6)]);
-        assert_eq!(losses(&home), 0);
+        assert_eq!(losses(home), 0);
 
         home.take(&[Begin(Ipv6Loss), Wait(25), Restart, Wait(6)]);
-        assert_eq!(losses(&home), 1);
+        assert_eq!(losses(home), 1);
 
         home.take(&[End(Ipv6Loss), Wait(6)]);
         let history = home.command(&["history"]);
@@ -312,18 +316,19 @@ fn a_lost_ipv6_address_ends_its_period_after_the_grace_period() {
 
 #[test]
 fn a_listed_alias_adds_no_message_and_no_ping_to_an_outage() {
-    in_both_operations(Hostnames::Ipv4, "", |mut home| {
+    in_both_operations(Hostnames::Ipv4, "", |home| {
         let entries = "records = ['cloudflare:example.org:A:www', ";
-        home.installation.write_config(&home.installation.config().replace("records = [", entries));
+        home.installation()
+            .write_config(&home.installation().config().replace("records = [", entries));
         let alias = FakeRecord::new("CNAME", "www.example.org", &HOME.to_string());
-        home.processes.servers.providers.cloudflare().add_record("example.org", alias);
+        home.servers.providers.cloudflare().add_record("example.org", alias);
 
         home.take(&[Wait(6), Begin(ProviderOutage), CheckNow, End(ProviderOutage), Wait(6)]);
-        assert!(!home.processes.observer.pings.iter().any(|ping| ping.contains("fail")));
+        assert!(!home.referee.pings.iter().any(|ping| ping.contains("fail")));
 
         for trouble in [ProviderOutage, FullOutage] {
             home.take(&[Begin(trouble), CheckNow, Wait(16), End(trouble), Wait(11)]);
-            let events = home.processes.observer.notifications.iter();
+            let events = home.referee.notifications.iter();
             let mut names = events.map(|event| &event["record"]["name"]);
             assert!(names.all(|name| name != "www.example.org"), "{trouble:?}");
             assert_eq!(home.take_alarms(&HOME.to_string()).len(), 1, "{trouble:?}");
@@ -333,11 +338,11 @@ fn a_listed_alias_adds_no_message_and_no_ping_to_an_outage() {
 
 #[test]
 fn a_cron_line_for_a_proxied_hostname_and_one_for_a_direct_one_leave_the_state_alone() {
-    in_home(Operation::Cron, Hostnames::Ipv4, "", |mut home| {
+    in_home(Operation::Cron, Hostnames::Ipv4, "", |home| {
         let direct = "cloudflare:example.org:A:home";
-        home.add_second_job(direct);
-        let config = home.installation.config().replace(&format!("{direct:?}, "), "");
-        home.installation.write_config(&config);
+        home.add_job(direct);
+        let config = home.installation().config().replace(&format!("{direct:?}, "), "");
+        home.installation().write_config(&config);
 
         home.take(&[Wait(20)]);
         let before = home.modification_times()["memory.json"];
@@ -349,18 +354,18 @@ fn a_cron_line_for_a_proxied_hostname_and_one_for_a_direct_one_leave_the_state_a
 /// Version 0.14.0 has written these files in this home, at its fourth address.
 #[test]
 fn an_upgrade_during_a_failure_repeats_no_alarm_and_keeps_the_past() {
-    in_both_operations(Hostnames::DualStack, "", |mut home| {
-        home.take(&[Wait(1), NewAddresses, Wait(5), NewAddresses, Wait(5), Restart, NewAddresses]);
-        let config = home.installation.error_file();
+    in_both_operations(Hostnames::DualStack, "", |home| {
+        home.take(&[Wait(1), NewAddresses, Wait(5), NewAddresses, Wait(5), Stop, NewAddresses]);
+        let config = home.installation().error_file();
         let config = config.parent().expect("a folder").to_string_lossy();
         let state = include_str!("../../../integration/state/released/failing-0.14.json");
         let history = include_str!("../../../integration/state/released/failing-0.14.jsonl");
 
-        home.installation.write_state(&state.replace("CONFIG", &config));
-        let folder = home.installation.state_directory();
+        home.installation().write_state(&state.replace("CONFIG", &config));
+        let folder = home.installation().state_directory();
         std::fs::write(folder.join("history.jsonl"), history).expect("a writable folder");
         // The saved failure began in the first seconds of minute 106.
-        home.processes.now = 126 * MINUTE + 10 * SECOND;
+        home.now = 126 * MINUTE + 10 * SECOND;
 
         let past = [Cause::Line, Cause::Provider, Cause::LostIpv6, Cause::Token];
         for (step, words) in [
@@ -373,7 +378,7 @@ fn an_upgrade_during_a_failure_repeats_no_alarm_and_keeps_the_past() {
             assert!(problems[3].contains(words), "{problems:?}");
             assert_eq!(home.take_alarms(&HOME.to_string()), [Value::Null; 0]);
         }
-        if home.processes.daemon(0).is_some() {
+        if home.has_daemon(MAIN) {
             assert!(home.page("/").contains("4 problems reported"));
         }
     });

@@ -3,12 +3,13 @@
 
 use super::entries::{ROUNDING, ShownProblems};
 use super::reports::{Cause, Line, StatusReport, green_bars};
-use super::script::{HOME, Step, Trouble};
+use crate::days::accounts::HOME;
 use crate::days::clock::{HOUR, MINUTE, Time, format_time};
-use crate::days::processes::ServerObserver;
 use crate::days::program::Operation;
 use crate::days::providers::Providers;
+use crate::days::referee::{Observation, Referee};
 use crate::days::servers::ServerEvent;
+use crate::days::step::{Step, Trouble};
 use crate::days::timeline::{DayOutcome, Promise, Timeline};
 use dynflare_core::address::Family;
 use serde_json::Value;
@@ -26,7 +27,7 @@ struct SeenChange {
     to: IpAddr,
 }
 
-pub(super) struct HistoryReferee {
+pub(crate) struct HistoryReferee {
     operation: Operation,
     timeline: Timeline,
     addresses: BTreeMap<Family, IpAddr>,
@@ -41,21 +42,18 @@ pub(super) struct HistoryReferee {
     power_cuts: Vec<Range<Time>>,
     /// The causes of the alarms that have arrived since the status was last read.
     new_alarms: Vec<Cause>,
-    /// Whether the user runs a command, whose lookups are no checks.
-    pub(super) is_command_running: bool,
     /// The events that the webhook has received.
     pub(super) notifications: Vec<Value>,
     /// The paths of the pings.
     pub(super) pings: Vec<String>,
-    /// The number of lookups, DNS queries and requests to the provider.
-    pub(super) requests: [usize; 3],
+    pub(super) dns_queries: usize,
 }
 
 impl HistoryReferee {
-    pub(super) fn new(operation: Operation) -> Self {
+    pub(crate) fn new(operation: Operation) -> Self {
         Self {
             operation,
-            timeline: Timeline::new(&[]),
+            timeline: Timeline::default(),
             addresses: BTreeMap::new(),
             changes: Vec::new(),
             problems: ShownProblems::default(),
@@ -64,22 +62,17 @@ impl HistoryReferee {
             outages: Vec::new(),
             power_cuts: Vec::new(),
             new_alarms: Vec::new(),
-            is_command_running: false,
             notifications: Vec::new(),
             pings: Vec::new(),
-            requests: [0; 3],
+            dns_queries: 0,
         }
-    }
-
-    pub(super) fn finish(self) -> DayOutcome {
-        DayOutcome { breaches: self.timeline.breaches, outage_delays: Vec::new() }
     }
 
     fn note_breach(&mut self, now: Time, promise: Promise, text: &str) {
         self.timeline.note_breach(now, promise, HOME, text);
     }
 
-    pub(super) fn note_step(&mut self, step: Step, now: Time) {
+    fn note_step(&mut self, step: Step, now: Time) {
         self.timeline.note(now, None, format!("{step:?}"));
         match step {
             Step::Begin(trouble) => {
@@ -107,7 +100,7 @@ impl HistoryReferee {
     }
 
     /// Notes the output of `dynflare status` after a check.
-    pub(super) fn note_status(&mut self, now: Time, status: &str) {
+    fn note_status(&mut self, now: Time, status: &str) {
         let Some(report) = StatusReport::parse(status) else { return };
         self.problems.note_status(&report, self.silence, self.operation, now);
         for cause in self.new_alarms.drain(..) {
@@ -122,7 +115,7 @@ impl HistoryReferee {
     }
 
     /// Judges the daemon's status 90 seconds after the line has dropped.
-    pub(super) fn judge_warning(&mut self, now: Time, status: &str) {
+    fn judge_warning(&mut self, now: Time, status: &str) {
         let has_warning =
             |report: StatusReport| report.warns_of_silence || report.causes.contains(&Cause::Line);
         if !StatusReport::parse(status).is_some_and(has_warning)
@@ -137,7 +130,7 @@ impl HistoryReferee {
     }
 
     /// Judges the status of a hostname at the first check after its correction.
-    pub(super) fn judge_correction(&mut self, now: Time, status: &str) {
+    fn judge_correction(&mut self, now: Time, status: &str) {
         if StatusReport::parse(status).and_then(|report| report.is_outdated) != Some(false) {
             let text = format!("is still outdated:\n{status}");
             self.note_breach(now, Promise::CorrectionIsNoticed, &text);
@@ -145,7 +138,7 @@ impl HistoryReferee {
     }
 
     /// Judges the JSON of a hostname's port check.
-    pub(super) fn judge_diagnosis(&mut self, now: Time, status: &str, diagnosis: &Value) {
+    fn judge_diagnosis(&mut self, now: Time, status: &str, diagnosis: &Value) {
         let Some(report) = StatusReport::parse(status) else { return };
         let mut families = diagnosis["families"].as_array().expect("two families").iter();
         let is_broken = |family: &Value| family["links"][0]["state"] == "broken";
@@ -162,7 +155,7 @@ impl HistoryReferee {
     }
 
     /// Judges the output of `dynflare history`.
-    pub(super) fn judge_history(&mut self, now: Time, history: &str) {
+    fn judge_history(&mut self, now: Time, history: &str) {
         let lines: Vec<Line> = history.lines().map(Line::parse).collect();
 
         for (promise, verdict) in [
@@ -177,7 +170,7 @@ impl HistoryReferee {
         }
     }
 
-    pub(super) fn judge_restart(&mut self, now: Time, before: &str, after: &str) {
+    fn judge_restart(&mut self, now: Time, before: &str, after: &str) {
         if before != after {
             let text = format!("has another history after a restart:\n{after}");
             self.note_breach(now, Promise::RestartLeavesHistory, &text);
@@ -185,7 +178,7 @@ impl HistoryReferee {
     }
 
     /// Judges the first page of the web UI.
-    pub(super) fn judge_timeline(&mut self, now: Time, page: &str) {
+    fn judge_timeline(&mut self, now: Time, page: &str) {
         let problems = self.problems.ended.iter();
         let saved = problems.filter(|problem| problem.needs_entry(self.operation) == Some(true));
         let times: Vec<_> = saved.map(|one| &one.time).chain(&self.power_cuts).collect();
@@ -313,21 +306,32 @@ fn cause_of(trouble: Trouble) -> Cause {
     }
 }
 
-impl ServerObserver for HistoryReferee {
-    fn note_server_event(&mut self, event: ServerEvent, now: Time, _: &Providers) {
-        match event {
-            ServerEvent::Lookup(family, answer) => {
-                self.requests[0] += 1;
-                if !self.is_command_running {
-                    self.note_lookup(family, answer, now);
-                }
+impl Referee for HistoryReferee {
+    fn observe(&mut self, observation: Observation, now: Time, _: &Providers) {
+        match observation {
+            Observation::Step(step) => self.note_step(step, now),
+            Observation::Server(ServerEvent::Lookup(family, answer)) => {
+                self.note_lookup(*family, *answer, now);
             }
-            ServerEvent::DnsQuery(..) => self.requests[1] += 1,
-            ServerEvent::Provider(_) => self.requests[2] += 1,
-            ServerEvent::Notification(body) => {
-                self.note_notification(serde_json::from_str(&body).expect("JSON"));
+            Observation::Server(ServerEvent::DnsQuery(..)) => self.dns_queries += 1,
+            Observation::Server(ServerEvent::Notification(body)) => {
+                self.note_notification(serde_json::from_str(body).expect("JSON"));
             }
-            ServerEvent::Ping(path) => self.pings.push(path),
+            Observation::Server(ServerEvent::Ping(path)) => self.pings.push(path.clone()),
+            Observation::StatusText(status) => self.note_status(now, status),
+            Observation::StatusInOutage(status) => self.judge_warning(now, status),
+            Observation::StatusAfterCorrection(status) => self.judge_correction(now, status),
+            Observation::Diagnosis(status, json) => self.judge_diagnosis(now, status, json),
+            Observation::History { before, after } => {
+                self.judge_history(now, before);
+                self.judge_restart(now, before, after);
+            }
+            Observation::Page(page) => self.judge_timeline(now, page),
+            _ => {}
         }
+    }
+
+    fn finish(&mut self) -> DayOutcome {
+        self.timeline.take_outcome()
     }
 }

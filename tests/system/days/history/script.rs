@@ -1,89 +1,22 @@
 //! The hostnames of the home, and what happens to them in the day of a seed.
 
-use crate::days::accounts::{Account, Name};
-use Step::{
-    Begin, CheckNow, CorrectListed, CorrectUnlisted, Diagnose, End, NewAddresses, Overwrite, Pause,
-    PowerCut, Rest, Restart, SecondCronLine, Task, Wait,
+use crate::days::accounts::{HOME, NAS};
+use crate::days::step::Step::{
+    self, Begin, CheckNow, CorrectListed, CorrectUnlisted, Diagnose, End, NewAddresses, Parking,
+    Pause, PowerCut, Rest, Restart, SecondCronLine, SetTtl, Wait,
 };
-use Trouble::{FullOutage, Ipv4Outage, Ipv6Loss, ProviderOutage, ReadOnlyDomain, RevokedToken};
-use dynflare_core::address::Family;
+use crate::days::step::Trouble::{
+    self, FullOutage, Ipv4Outage, Ipv6Loss, ProviderOutage, ReadOnlyDomain, RevokedToken,
+};
+use crate::days::suite::pick;
 use dynflare_core::pacing::random::Random;
 
-pub(super) const HOME: Name = Name { account: Account::Cloudflare, label: "home" };
-/// It is behind Cloudflare's proxy.
-pub(super) const NAS: Name = Name { account: Account::Cloudflare, label: "nas" };
-
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Hostnames {
+pub(crate) enum Hostnames {
     Ipv4,
     DualStack,
     /// Only [`HOME`] has an AAAA record.
     Mixed,
-}
-
-impl Hostnames {
-    pub(super) fn types(self, name: Name) -> &'static str {
-        match self {
-            Self::DualStack => "A+AAAA",
-            Self::Mixed if name == HOME => "A+AAAA",
-            Self::Mixed | Self::Ipv4 => "A",
-        }
-    }
-
-    pub(super) fn families(self) -> &'static [Family] {
-        if self == Self::Ipv4 { &[Family::V4] } else { &Family::BOTH }
-    }
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Trouble {
-    /// The packets of IPv4 are lost, and the provider has no IPv6.
-    Ipv4Outage,
-    /// All packets are lost.
-    FullOutage,
-    /// The machine has no IPv6 address and no route.
-    Ipv6Loss,
-    /// The provider answers with the status 502.
-    ProviderOutage,
-    RevokedToken,
-    /// The token may not write in the domain that only has an unlisted hostname.
-    ReadOnlyDomain,
-}
-
-impl Trouble {
-    pub(super) fn is_outage(self) -> bool {
-        matches!(self, Self::Ipv4Outage | Self::FullOutage)
-    }
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Step {
-    Begin(Trouble),
-    End(Trouble),
-    /// Lets this many minutes pass.
-    Wait(u64),
-    /// Ends what has happened so far. The clock jumps, because the safety limits count the changes
-    /// in an hour.
-    Rest,
-    NewAddresses,
-    Restart,
-    /// The machine is off for this many hours.
-    PowerCut(u64),
-    /// The user pauses [`NAS`], or resumes it.
-    Pause(bool),
-    /// The user enters the current addresses of [`HOME`] in the dashboard.
-    CorrectListed,
-    /// The same for the unlisted hostname.
-    CorrectUnlisted,
-    /// The user gives [`HOME`] a wrong address in the dashboard.
-    Overwrite,
-    CheckNow,
-    /// The user checks the port of each hostname.
-    Diagnose,
-    /// The user gives [`HOME`] this TTL with `dynflare set`.
-    Task(u32),
-    /// From now on, cron also runs a job for another hostname, with the same state directory.
-    SecondCronLine,
 }
 
 /// Each kind of episode once, in a random order.
@@ -97,10 +30,10 @@ pub(super) fn random_day(seed: u64, hostnames: Hostnames) -> Vec<Step> {
         correction(random),
         power_cut(random),
         read_only_domain(),
-        vec![Overwrite, Wait(6), Begin(FullOutage), Wait(random.below(5)), End(FullOutage)],
+        vec![Parking(HOME), Wait(6), Begin(FullOutage), Wait(random.below(5)), End(FullOutage)],
     ];
     if hostnames != Hostnames::Ipv4 {
-        let other = pick(random, [FullOutage, ProviderOutage, RevokedToken]);
+        let other = pick(&[FullOutage, ProviderOutage, RevokedToken], random);
         episodes.extend([
             withdrawn_prefix(random),
             vec![Begin(Ipv4Outage), Wait(2), CheckNow, Wait(18), Diagnose, End(Ipv4Outage)],
@@ -128,7 +61,7 @@ pub(super) fn mixed_day(seed: u64) -> Vec<Step> {
     let two_jobs = vec![
         short_drop(random),
         chain(random, [FullOutage, ProviderOutage]),
-        vec![NewAddresses, Task(600)],
+        vec![NewAddresses, SetTtl(HOME, 600)],
     ];
 
     let mut steps = in_random_order(one_job, random);
@@ -142,17 +75,13 @@ fn in_random_order(mut episodes: Vec<Vec<Step>>, random: &mut Random) -> Vec<Ste
     episodes.into_iter().flat_map(|steps| steps.into_iter().chain([Wait(11), Rest])).collect()
 }
 
-fn pick<T: Copy, const N: usize>(random: &mut Random, choices: [T; N]) -> T {
-    choices[usize::try_from(random.below(N as u64)).expect("a small number")]
-}
-
 fn shuffle(random: &mut Random, [one, other]: [Trouble; 2]) -> [Trouble; 2] {
-    pick(random, [[one, other], [other, one]])
+    pick(&[[one, other], [other, one]], random)
 }
 
 /// Something that happens during a trouble, or nothing.
 fn interruption(random: &mut Random) -> Step {
-    pick(random, [Restart, Diagnose, Wait(0)])
+    pick(&[Restart, Diagnose, Wait(0)], random)
 }
 
 /// An idle daemon only notices a fault of the provider if it has something to write.
@@ -185,15 +114,21 @@ fn overlap(random: &mut Random, troubles: [Trouble; 2]) -> Vec<Step> {
 /// The user enters the new address by hand, and then it changes again.
 fn correction(random: &mut Random) -> Vec<Step> {
     let mut steps = vec![Begin(RevokedToken), CheckNow, Wait(6), NewAddresses, Wait(11), Diagnose];
-    steps.extend([Pause(true), CorrectListed, Wait(11), interruption(random), NewAddresses]);
-    steps.extend([Wait(11), End(RevokedToken), Wait(6), Pause(false)]);
+    steps.extend([
+        Pause(NAS, true),
+        CorrectListed(HOME),
+        Wait(11),
+        interruption(random),
+        NewAddresses,
+    ]);
+    steps.extend([Wait(11), End(RevokedToken), Wait(6), Pause(NAS, false)]);
     steps
 }
 
 /// The power is cut, with or without a problem.
 fn power_cut(random: &mut Random) -> Vec<Step> {
-    let cut = PowerCut(pick(random, [4, 9, 72]));
-    let trouble = pick(random, [RevokedToken, ProviderOutage]);
+    let cut = PowerCut(pick(&[4, 9, 72], random));
+    let trouble = pick(&[RevokedToken, ProviderOutage], random);
     if random.chance(1, 3) {
         return vec![cut, NewAddresses];
     }
@@ -202,7 +137,7 @@ fn power_cut(random: &mut Random) -> Vec<Step> {
 
 /// The token is dead and the address has changed when the power is cut.
 fn outdated_power_cut(random: &mut Random) -> Vec<Step> {
-    let cut = PowerCut(pick(random, [9, 24]));
+    let cut = PowerCut(pick(&[9, 24], random));
     [begin(RevokedToken), vec![Wait(6), cut, Wait(6), End(RevokedToken)]].concat()
 }
 
@@ -210,14 +145,14 @@ fn outdated_power_cut(random: &mut Random) -> Vec<Step> {
 fn short_drop(random: &mut Random) -> Vec<Step> {
     let mut steps = begin(ProviderOutage);
     steps.extend([Wait(17), Begin(FullOutage), CheckNow, Wait(1), End(FullOutage)]);
-    steps.extend([Wait(pick(random, [6, 16])), End(ProviderOutage)]);
+    steps.extend([Wait(pick(&[6, 16], random)), End(ProviderOutage)]);
     steps
 }
 
 /// A task is the first to find that a trouble is over.
 fn repair_by_task(random: &mut Random) -> Vec<Step> {
-    let trouble = pick(random, [FullOutage, ProviderOutage]);
-    [begin(trouble), vec![Wait(17), End(trouble), Task(120)]].concat()
+    let trouble = pick(&[FullOutage, ProviderOutage], random);
+    [begin(trouble), vec![Wait(17), End(trouble), SetTtl(HOME, 120)]].concat()
 }
 
 fn read_only_domain() -> Vec<Step> {

@@ -3,9 +3,9 @@
 use super::knowledge::RecordKnowledge;
 use super::statements::Verdict;
 use crate::days::clock::{MINUTE, Time};
+use crate::days::faults::FaultKind;
 use crate::days::program::Operation;
 use crate::days::providers::ProviderRequest;
-use crate::days::script::FaultKind;
 use crate::days::table::has_failed_for;
 use std::net::IpAddr;
 

@@ -1,12 +1,12 @@
 //! What the program could know about one record, from the answers that it has received. Changes in
 //! a dashboard do not count until an answer has shown them.
 
-use super::script::HomeRecord;
 use super::statements::Verdict;
 use crate::days::clock::{HOUR, MINUTE, SECOND, Time};
+use crate::days::faults::FaultKind;
+use crate::days::home::config::HomeRecord;
 use crate::days::program::Operation;
 use crate::days::providers::ProviderRequest;
-use crate::days::script::FaultKind;
 use crate::days::table::has_failed_for;
 use std::net::IpAddr;
 use std::ops::{Range, RangeInclusive};

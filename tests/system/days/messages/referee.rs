@@ -3,13 +3,14 @@
 
 use super::alarms::IncidentAlarms;
 use super::knowledge::RecordKnowledge;
-use super::script::{FURTHER_ADDRESS, HomeRecord};
 use super::statements::{Statement, Verdict, is_alarm, named_family};
 use crate::days::accounts::Name;
 use crate::days::clock::{Time, format_time};
-use crate::days::processes::ServerObserver;
+use crate::days::home::FURTHER_ADDRESS;
+use crate::days::home::config::HomeRecord;
 use crate::days::program::Operation;
 use crate::days::providers::{ProviderRequest, Providers};
+use crate::days::referee::{Observation, Referee};
 use crate::days::reports::parse_time;
 use crate::days::servers::ServerEvent;
 use crate::days::timeline::{DayOutcome, Promise, Timeline};
@@ -35,26 +36,30 @@ struct RecordState {
     alarms: [IncidentAlarms; 2],
 }
 
-pub(super) struct MessageReferee {
+pub(crate) struct MessageReferee {
     operation: Operation,
     records: Vec<RecordState>,
-    pub(super) timeline: Timeline,
+    timeline: Timeline,
+    /// The JSON of the last status.
+    status: Value,
     /// The messages for people, each as `TITLE: TEXT`.
     pub(super) phone: Vec<String>,
 }
 
 impl MessageReferee {
-    pub(super) fn new(operation: Operation, records: &[HomeRecord]) -> Self {
+    pub(crate) fn new(operation: Operation, records: &[HomeRecord]) -> Self {
         let state = |record: &HomeRecord| RecordState {
             knowledge: RecordKnowledge::new(*record, operation),
             alarms: Default::default(),
         };
         let records = records.iter().map(state).collect();
-        Self { operation, records, timeline: Timeline::new(&[]), phone: Vec::new() }
-    }
-
-    pub(super) fn finish(self) -> DayOutcome {
-        DayOutcome { breaches: self.timeline.breaches, outage_delays: Vec::new() }
+        Self {
+            operation,
+            records,
+            timeline: Timeline::default(),
+            status: Value::Null,
+            phone: Vec::new(),
+        }
     }
 
     /// Whether an alarm still has time to arrive.
@@ -63,14 +68,14 @@ impl MessageReferee {
     }
 
     /// Notes that a run from cron has ended.
-    pub(super) fn note_run(&mut self) {
+    fn note_run(&mut self) {
         for alarms in self.records.iter_mut().flat_map(|state| &mut state.alarms) {
             alarms.note_run();
         }
     }
 
     /// Checks that no alarm is overdue.
-    pub(super) fn judge_silence(&mut self, now: Time) {
+    fn judge_silence(&mut self, now: Time) {
         for RecordState { knowledge, alarms } in &mut self.records {
             for (target, alarms) in Target::ALL.into_iter().zip(alarms) {
                 let Some(start) = alarms.take_overdue(self.operation, now) else { continue };
@@ -87,7 +92,7 @@ impl MessageReferee {
     }
 
     /// Judges the JSON of the status.
-    pub(super) fn judge_status(&mut self, now: Time, status: &Value, providers: &Providers) {
+    fn judge_status(&mut self, now: Time, status: &Value, providers: &Providers) {
         for index in 0..self.records.len() {
             let record = self.record(index);
             let reported = find_record(status, record);
@@ -107,11 +112,11 @@ impl MessageReferee {
         }
     }
 
-    /// Judges the text of the status. `status` is its JSON at the same time.
-    pub(super) fn judge_status_text(&mut self, now: Time, status: &Value, text: &str) {
+    /// Judges the text of the status. Its JSON must have been read at the same time.
+    fn judge_status_text(&mut self, now: Time, text: &str) {
         let statements = Statement::all_in(text);
         let verdicts: Vec<Option<Verdict>> = (0..self.records.len())
-            .map(|index| Verdict::of_record(find_record(status, self.record(index))))
+            .map(|index| Verdict::of_record(find_record(&self.status, self.record(index))))
             .collect();
         let failing: Vec<usize> =
             (0..verdicts.len()).filter(|index| verdicts[*index].is_some()).collect();
@@ -337,17 +342,15 @@ impl MessageReferee {
             }
         }
     }
-}
 
-impl ServerObserver for MessageReferee {
-    fn note_server_event(&mut self, event: ServerEvent, now: Time, providers: &Providers) {
+    fn note_server_event(&mut self, event: &ServerEvent, now: Time, providers: &Providers) {
         if self.operation == Operation::Daemon {
             self.judge_silence(now);
         }
 
         match event {
-            ServerEvent::Provider(request) => self.note_request(&request, providers),
-            ServerEvent::Lookup(family, answer) => {
+            ServerEvent::Provider(request) => self.note_request(request, providers),
+            &ServerEvent::Lookup(family, answer) => {
                 for index in self.indexes_where(|record| record.family == family) {
                     self.learn(index, now, |knowledge| knowledge.note_lookup(answer, now));
                 }
@@ -360,7 +363,7 @@ impl ServerObserver for MessageReferee {
                 }
             }
             ServerEvent::Notification(body) => {
-                let message: Value = serde_json::from_str(&body).expect("JSON");
+                let message: Value = serde_json::from_str(body).expect("JSON");
                 if message["topic"] == "phone" {
                     self.note_phone_message(&message, now);
                 } else {
@@ -372,11 +375,32 @@ impl ServerObserver for MessageReferee {
     }
 }
 
+impl Referee for MessageReferee {
+    fn observe(&mut self, observation: Observation, now: Time, providers: &Providers) {
+        match observation {
+            Observation::Step(step) => self.timeline.note(now, None, format!("{step:?}")),
+            Observation::Server(event) => self.note_server_event(event, now, providers),
+            Observation::Run { .. } => self.note_run(),
+            Observation::Status(status) => {
+                self.judge_status(now, status, providers);
+                self.status = status.clone();
+            }
+            Observation::StatusText(text) => self.judge_status_text(now, text),
+            Observation::TimePassed => self.judge_silence(now),
+            _ => {}
+        }
+    }
+
+    fn finish(&mut self) -> DayOutcome {
+        self.timeline.take_outcome()
+    }
+}
+
 fn is_record(reported: &Value, record: HomeRecord) -> bool {
     reported["name"] == record.name.to_string() && reported["type"] == record.record_type()
 }
 
-pub(super) fn find_record(status: &Value, record: HomeRecord) -> &Value {
+fn find_record(status: &Value, record: HomeRecord) -> &Value {
     let mut records = status["records"].as_array().into_iter().flatten();
     records.find(|one| is_record(one, record)).unwrap_or_else(|| panic!("no {record:?}: {status}"))
 }

@@ -1,44 +1,34 @@
 //! Scripted days at Cloudflare, which also count the messages that the phone gets.
 
-use super::home::{HomeOptions, MessageHome};
-use super::script::HomeEvent::{
-    self, Break, Correction, Fault, Forwarding, Lock, NewAddress, OldAddress, Parking, Reconnect,
-    Repair, Restart,
-};
-use super::script::{FURTHER_ADDRESS, HOME, LISTED_RECORDS};
+use super::pace::MessageHome;
 use super::statements::{Statement, Verdict, is_alarm};
 use crate::days::accounts::Account::Cloudflare;
+use crate::days::accounts::{HOME, NAS};
 use crate::days::clock::{HOUR, MINUTE, SECOND};
-use crate::days::labs::new_lab;
-use crate::days::program::{Operation, TestedProgram};
-use crate::days::script::FaultKind;
-use crate::days::seeds;
+use crate::days::faults::FaultKind;
+use crate::days::home::FURTHER_ADDRESS;
+use crate::days::program::Operation;
+use crate::days::step::Step::{
+    self, Break, Correction, Fault, Forwarding, Lock, NextAddress, OldAddress, Parking, Reconnect,
+    Repair, Restart,
+};
+use crate::days::suite::run_scripted;
 use crate::days::timeline::Promise;
 use dynflare_core::address::Family::{V4, V6};
 use serde_json::json;
+use std::fs;
 use std::path::Path;
-use std::{fs, thread};
 
-const DEAD_TOKEN: HomeEvent = Fault(Cloudflare, FaultKind::Refusal);
-const NEW_ADDRESSES: [HomeEvent; 2] = [NewAddress(V4), NewAddress(V6)];
+const DEAD_TOKEN: Step = Fault(Cloudflare, FaultKind::Refusal);
+const NEW_ADDRESSES: [Step; 2] = [NextAddress(V4), NextAddress(V6)];
 
 /// Runs a day with the daemon and from cron. It must keep the promises that `is_judged` selects.
 fn run_day(is_judged: fn(Promise) -> bool, script: impl Fn(&mut MessageHome) + Sync) {
-    let Some(lab) = &new_lab() else { return };
-    let Some(program) = &TestedProgram::new() else { return };
-    let test = thread::current().name().unwrap_or_default().replace("::", "-");
-
-    for operation in Operation::ALL {
-        let seed = seeds().start;
-        let name = test.clone();
-        let options = HomeOptions { program, lab, seed, operation, name, records: LISTED_RECORDS };
-        let outcome = MessageHome::run(&options, &script);
-
-        let judged = outcome.breaches.iter().filter(|(promise, _)| is_judged(*promise));
-        let breaches: Vec<String> =
-            judged.map(|(promise, text)| format!("{promise:?}: {text}")).collect();
-        assert!(breaches.is_empty(), "{operation:?}: {}", breaches.join("\n\n"));
-    }
+    run_scripted(&Operation::ALL, |day| {
+        let mut outcome = super::run_day(day, &[NAS], &script);
+        outcome.breaches.retain(|(promise, _)| is_judged(*promise));
+        outcome
+    });
 }
 
 /// The same, after a first check that succeeds, and with all promises.
@@ -99,9 +89,9 @@ fn new_addresses_that_arrive_shortly_after_each_other_share_an_alarm() {
         home.live_through(&[DEAD_TOKEN], 3 * HOUR);
         assert_messages(home, &["harmless"]);
 
-        home.apply(NewAddress(V4));
+        home.apply(NextAddress(V4));
         home.wait(20 * SECOND);
-        home.live_through(&[NewAddress(V6)], 10 * MINUTE);
+        home.live_through(&[NextAddress(V6)], 10 * MINUTE);
         assert_messages(home, &["unpublished"]);
     });
 }
@@ -110,12 +100,12 @@ fn new_addresses_that_arrive_shortly_after_each_other_share_an_alarm() {
 fn a_brief_failover_does_not_use_up_the_alarm_about_a_later_address() {
     run_judged_day(|home| {
         home.live_through(&[DEAD_TOKEN], 3 * HOUR);
-        home.live_through(&[NewAddress(V4)], 5 * MINUTE);
+        home.live_through(&[NextAddress(V4)], 5 * MINUTE);
         home.live_through(&[OldAddress(V4)], 48 * HOUR);
         assert_messages(home, &["harmless", "unpublished"]);
 
         // The first of these is the address of the failover.
-        home.live_through(&[NewAddress(V4), NewAddress(V4)], 10 * MINUTE);
+        home.live_through(&[NextAddress(V4), NextAddress(V4)], 10 * MINUTE);
         assert_messages(home, &["unpublished"]);
     });
 }
@@ -123,7 +113,7 @@ fn a_brief_failover_does_not_use_up_the_alarm_about_a_later_address() {
 #[test]
 fn the_return_of_the_old_address_does_not_claim_that_updates_work() {
     run_judged_day(|home| {
-        home.live_through(&[Lock(HOME), NewAddress(V4)], 10 * MINUTE);
+        home.live_through(&[Lock(HOME), NextAddress(V4)], 10 * MINUTE);
         home.take_messages();
 
         home.live_through(&[OldAddress(V4)], 10 * MINUTE);
@@ -136,7 +126,7 @@ fn the_return_of_the_old_address_does_not_claim_that_updates_work() {
 #[test]
 fn a_new_token_after_a_correction_in_the_dashboard_is_a_recovery() {
     run_judged_day(|home| {
-        home.live_through(&[DEAD_TOKEN, NewAddress(V4), NewAddress(V6)], 20 * MINUTE);
+        home.live_through(&[DEAD_TOKEN, NextAddress(V4), NextAddress(V6)], 20 * MINUTE);
         home.live_through(&[Correction(Cloudflare)], 20 * MINUTE);
         home.take_messages();
 
@@ -178,7 +168,7 @@ fn a_new_address_causes_an_alarm_although_an_earlier_one_was_about_an_overwritte
         home.live_through(&[Correction(Cloudflare)], 20 * MINUTE);
         home.take_messages();
 
-        home.live_through(&[NewAddress(V4)], 15 * MINUTE);
+        home.live_through(&[NextAddress(V4)], 15 * MINUTE);
         let messages = home.take_messages();
         let [alarm] = &messages[..] else { panic!("{messages:#?}") };
         let start = "Cannot publish your IPv4 address for 2 hostnames: 2 hostnames should have \
@@ -194,7 +184,7 @@ fn broken_ipv6_without_an_aaaa_record_casts_no_doubt_on_the_hostname() {
         |promise| promise != Promise::StatementsAreTrue,
         |home| {
             home.live_through(&[Break(V6)], 20 * MINUTE);
-            let text = home.run_command(&["status"]);
+            let text = home.command(&["status"]);
             let statements = Statement::all_in(&text);
             let verdicts: Vec<Verdict> = statements.iter().map(|one| one.verdict).collect();
             assert_eq!(verdicts, [Verdict::Same], "{text}");
@@ -221,12 +211,12 @@ fn run_after_upgrade(sample: &str, script: impl Fn(&mut MessageHome) + Sync) {
     run_day(
         |promise| promise == Promise::DayCanBeJudged,
         |home| {
-            let operation = format!("{:?}", home.options.operation).to_lowercase();
+            let operation = format!("{:?}", home.day.operation).to_lowercase();
             let file = format!("tests/system/days/messages/samples/{sample}.{operation}.json");
             let file = Path::new(env!("CARGO_MANIFEST_DIR")).join(file);
-            home.installation.write_state(&fs::read_to_string(file).expect("a sample"));
+            home.installation().write_state(&fs::read_to_string(file).expect("a sample"));
 
-            home.skip(3 * HOUR);
+            home.now += 3 * HOUR;
             home.apply(DEAD_TOKEN);
             script(home);
 
@@ -245,7 +235,7 @@ fn an_upgrade_repeats_no_alarm_about_an_unpublished_address() {
             home.live_through(&[Restart], 20 * MINUTE);
             assert_messages(home, &[]);
 
-            home.live_through(&[NewAddress(V4)], 20 * MINUTE);
+            home.live_through(&[NextAddress(V4)], 20 * MINUTE);
             assert_messages(home, &["unpublished"]);
         });
     }

@@ -1,17 +1,16 @@
 //! The file of a set-up: its records, its machines, and what happens in its day.
 
-use crate::days::accounts::{Account, Name};
+use crate::days::accounts::Name;
 use crate::days::clock::{MINUTE, Time};
+use crate::days::home::config::HomeConfig;
+use crate::days::home::lookups::LookupServices;
 use crate::days::providers::AddressRecord;
-use crate::days::servers::{DnsBehavior, Servers, WebService};
+use crate::days::servers::{DnsBehavior, Servers};
 use dynflare_core::address::Family;
 use serde::Deserialize;
 use std::fs;
 use std::net::IpAddr;
 use std::path::Path;
-
-/// An address service that a machine without IPv6 has no route to.
-const DISTANT_IPV6_URL: &str = "http://[2001:db8:cafe::10]/";
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -99,44 +98,23 @@ impl WantedSetup {
     pub(super) fn has_ipv6(&self) -> bool {
         self.machines.iter().any(|machine| machine.addresses.iter().any(IpAddr::is_ipv6))
     }
+}
 
-    /// A job's configuration. All intervals and limits are the default ones.
-    pub(super) fn config(&self, machine: &Machine, job: &Job, servers: &Servers) -> String {
-        let ipv4_url = servers.address_url(&machine.name, Family::V4);
-        let ipv6_url = if self.has_ipv6() {
-            servers.address_url(&machine.name, Family::V6)
-        } else {
-            DISTANT_IPV6_URL.to_owned()
-        };
-        let webhook = servers.address_of(WebService::Webhook);
-        let monitor = servers.address_of(WebService::Monitor);
-        let Job { name, settings, arguments } = job;
+impl Job {
+    /// The comment with the arguments gives their accounts a table, too.
+    pub(super) fn config(&self, machine: &Machine, servers: &Servers) -> String {
+        let Self { name, settings, arguments } = self;
+        let settings = format!(
+            "# {arguments:?}\n\
+             {settings}\n\
+             notify.webhook.webhook_url = 'WEBHOOK/'\n\
+             notify.webhook.body = '{name} notifies ({{kind}}): {{message}}'\n\
+             notify.webhook.headers = {{ content-type = 'text/plain' }}\n\
+             notify.healthchecks.ping_url = 'MONITOR/{name}'"
+        );
 
-        let mut tables = vec![format!(
-            r#"version = 1
-{settings}
-pool = ["service"]
-quorum = 1
-allow = ["203.0.113.0/24", "2001:db8::/32"]
-
-[sources.service]
-spec = "url:{ipv4_url}"
-ipv6 = "{ipv6_url}"
-trust = "vote"
-
-[notify.webhook]
-webhook_url = "http://{webhook}/"
-body = "{name} notifies ({{kind}}): {{message}}"
-headers = {{ content-type = "text/plain" }}
-
-[notify.healthchecks]
-ping_url = "http://{monitor}/{name}""#
-        )];
-
-        let text = format!("{settings}{arguments:?}");
-        let used = Account::ALL.into_iter().filter(|account| text.contains(account.zone()));
-        tables.extend(used.map(|account| servers.account_table(account)));
-        tables.join("\n\n") + "\n"
+        let lookups = LookupServices::One(machine.name.clone());
+        HomeConfig { lookups, ..HomeConfig::of([], &settings) }.file(&Family::BOTH, servers)
     }
 }
 

@@ -2,8 +2,8 @@
 
 use crate::days::accounts::all_names;
 use crate::days::clock::{HOUR, MINUTE, Time};
-use crate::days::processes::ServerObserver;
 use crate::days::providers::{AddressRecord, Providers};
+use crate::days::referee::{Observation, Referee};
 use crate::days::servers::ServerEvent;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -64,7 +64,7 @@ impl PeriodSummary {
         self.timeline.extend(lines);
     }
 
-    pub(super) fn finish(self, end: Time, providers: &Providers) -> String {
+    pub(super) fn into_text(self, end: Time, providers: &Providers) -> String {
         let mut lines = vec![format!("# Until {}", format_minute(end))];
         lines.extend(self.timeline);
 
@@ -86,8 +86,9 @@ impl PeriodSummary {
     }
 }
 
-impl ServerObserver for PeriodSummary {
-    fn note_server_event(&mut self, event: ServerEvent, _: Time, _: &Providers) {
+impl Referee for PeriodSummary {
+    fn observe(&mut self, observation: Observation, _: Time, _: &Providers) {
+        let Observation::Server(event) = observation else { return };
         match event {
             ServerEvent::Provider(request) => {
                 let kind = if request.names.is_empty() { "reads" } else { "writes" };
@@ -97,7 +98,7 @@ impl ServerObserver for PeriodSummary {
                 self.count(&format!("DNS queries for {name}"), &record_type.to_string());
             }
             ServerEvent::Notification(text) => self.note(&text.replace('\n', " | ")),
-            ServerEvent::Ping(path) => self.count("pings", &path),
+            ServerEvent::Ping(path) => self.count("pings", path),
             ServerEvent::Lookup(..) => {}
         }
     }

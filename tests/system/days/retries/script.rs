@@ -1,10 +1,13 @@
 //! What happens in the day of a seed. The program has no influence on it, so all versions and both
 //! ways to run them get the same day.
 
-use super::accounts::{Account, Name};
-use super::clock::{MINUTE, SECOND, Time};
+use crate::days::accounts::{Account, Name};
+use crate::days::clock::{MINUTE, SECOND, Time};
+use crate::days::faults::{FaultKind, ProviderFault};
+use crate::days::step::Step;
+use crate::days::suite::pick;
 use dynflare_core::pacing::random::Random;
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::Ipv4Addr;
 use std::ops::Range;
 
 /// The address that all names have before the day.
@@ -19,79 +22,9 @@ const ADDRESS_MINUTES: [Range<u64>; 4] = [4..10, 10..25, 25..50, 70..140];
 
 const FAULT_MINUTES: [Range<u64>; 3] = [1..8, 8..40, 40..140];
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum FaultKind {
-    /// The provider refuses the name, or the credentials.
-    Refusal,
-    /// It refuses the updates with certain addresses, with this reply. Duck DNS only has `KO`.
-    BadAddress(RefusedAddresses, &'static str),
-    /// Cloudflare blocks the machine.
-    Block,
-    /// The zone is gone from Cloudflare and from DNS. It returns with its records.
-    DeletedZone,
-    /// The provider asks to wait for this time.
-    Wait(Time),
-    /// It applies an update, but does not answer before the timeout.
-    Slow,
-    /// It applies an update, and answers with unknown text.
-    NewWording,
-    /// It ignores a request, and answers with unknown text.
-    Maintenance,
-    /// It ignores a request, and answers with this status.
-    Error(u16),
-    /// It ignores a request, and does not answer.
-    Silence,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum RefusedAddresses {
-    Ipv6,
-    /// Both families in one request.
-    Two,
-    Only(IpAddr),
-}
-
-impl FaultKind {
-    /// Whether a request with these addresses can meet it.
-    pub(super) fn concerns(self, addresses: &[IpAddr]) -> bool {
-        let Self::BadAddress(refused, _) = self else { return true };
-        match refused {
-            RefusedAddresses::Ipv6 => addresses.iter().any(IpAddr::is_ipv6),
-            RefusedAddresses::Two => addresses.len() > 1,
-            RefusedAddresses::Only(address) => addresses.contains(&address),
-        }
-    }
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct ProviderFault {
-    pub(super) account: Account,
-    /// `None` for the whole account.
-    pub(super) name: Option<Name>,
-    pub(super) kind: FaultKind,
-    pub(super) start: Time,
-    pub(super) end: Time,
-}
-
-impl ProviderFault {
-    pub(super) fn affects(&self, name: Name) -> bool {
-        self.account == name.account && self.name.is_none_or(|own| own == name)
-    }
-
-    pub(super) fn is_active(&self, time: Time) -> bool {
-        (self.start..self.end).contains(&time)
-    }
-}
-
-#[derive(Clone, Copy, Debug)]
-pub(super) enum DayEvent {
-    NewAddress(Ipv4Addr),
-    Restart,
-}
-
 pub(super) struct DayScript {
     /// In order. The first one is the address at the start.
-    pub(super) events: Vec<(Time, DayEvent)>,
+    pub(super) events: Vec<(Time, Step)>,
     /// An account has one at a time.
     pub(super) faults: Vec<ProviderFault>,
 }
@@ -106,7 +39,7 @@ impl DayScript {
         for number in 1..=ADDRESSES {
             changes.push(time);
             let address = Ipv4Addr::new(203, 0, 113, 100 + number);
-            script.events.push((time, DayEvent::NewAddress(address)));
+            script.events.push((time, Step::NewAddress(address.into())));
             for account in Account::WITH_FAULTS {
                 script.add_faults(account, time, &mut random);
             }
@@ -115,7 +48,7 @@ impl DayScript {
 
         for _ in 0..RESTARTS {
             let time = pick(&changes, &mut random) + duration(&[0..3, 3..30], &mut random);
-            script.events.push((time, DayEvent::Restart));
+            script.events.push((time, Step::Restart));
         }
         script.events.sort_by_key(|(time, _)| *time);
         script
@@ -172,10 +105,6 @@ fn fault_kinds(account: Account, is_for_name: bool) -> Vec<FaultKind> {
         kinds.extend([Slow, NewWording, Maintenance, Error(status), Silence]);
     }
     kinds
-}
-
-pub(super) fn pick<T: Clone>(items: &[T], random: &mut Random) -> T {
-    items[usize::try_from(random.below(items.len() as u64)).expect("a short list")].clone()
 }
 
 /// Whole seconds from one of these ranges of minutes.

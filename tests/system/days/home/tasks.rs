@@ -2,12 +2,12 @@
 //! one record must not change how any other record is treated, and repeating a command at once must
 //! change nothing.
 //!
-//! This module runs these commands, and checks both promises.
+//! This module runs these commands, and shows the referee any such change.
 
-use super::{FamilyDay, MAIN};
+use super::SimulatedHome;
+use super::config::{TaskCommand, UsageChange, record_type};
 use crate::days::accounts::{Account, Name};
-use crate::days::families::config::{FamilyUsage, TaskCommand, UsageChange, record_type};
-use crate::days::timeline::Promise;
+use crate::days::referee::{Observation, Referee};
 use dynflare_core::address::Family;
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -22,46 +22,35 @@ enum Treatment {
     Unlisted,
 }
 
-impl FamilyDay<'_> {
+impl<R: Referee> SimulatedHome<'_, R> {
     /// Edits the file instead if the command cannot make this change.
     pub(super) fn change_with_task(&mut self, change: UsageChange, command: TaskCommand) {
         let Some(line) = self.config.command_line(change, command) else {
             return self.edit(change);
         };
-        let UsageChange { name, family, usage } = change;
-        let is_removal = usage == FamilyUsage::Removed;
+        let UsageChange { name, family, .. } = change;
 
-        // The command can already send a request with the new configuration.
-        let referee = &mut self.processes.observer;
-        let earlier = referee.record(name, family);
-        referee.note_usage(self.processes.now, change, &format!("with `{line}`"));
-        referee.note_retry();
-        if is_removal && command == TaskCommand::Set {
-            referee.note_release(name, family);
-        }
-
+        self.observe(Observation::TaskStart(change, command));
         if !self.run_task(&line, Some((name, family))) {
-            return self.processes.observer.undo_usage(self.processes.now, earlier);
+            return self.observe(Observation::TaskFailure);
         }
         self.config.apply_task(change, command);
+        self.observe(Observation::TaskSuccess(change, command));
 
-        let is_released_afterwards = match command {
-            TaskCommand::Add => is_removal,
-            TaskCommand::SetKeepingRecords => name.account != Account::Inwx,
-            TaskCommand::Set | TaskCommand::Remove => false,
-        };
-        if is_released_afterwards {
-            self.processes.observer.note_release(name, family);
-        }
         if command != TaskCommand::Remove {
             self.last_task = Some((line, name.account));
         }
     }
 
+    pub(super) fn set_ttl(&mut self, name: Name, ttl: u32) {
+        self.command(&["set", &name.to_string(), &format!("ttl={ttl}"), "--yes"]);
+        self.read_reports();
+    }
+
     pub(super) fn log_in(&mut self, account: Account) {
-        self.processes.observer.note_password(self.processes.now, account, "with `login`");
+        self.observe(Observation::NewPassword(account));
         self.config.password_changes.push(account);
-        let file = self.installations[MAIN].write_secret(&self.config.password(account));
+        let file = self.installation().write_secret(&self.config.password(account));
 
         let line = format!("login {} --token-file {file} --yes", account.provider());
         if self.run_task(&line, None) {
@@ -73,12 +62,10 @@ impl FamilyDay<'_> {
 
     /// Checks that a task changes nothing if it is repeated at once.
     pub(super) fn repeat(&mut self, line: &str, account: Account) {
-        let referee = &mut self.processes.observer;
-        if referee.is_update_due(account) {
+        if self.is_update_due(account) {
             return;
         }
-        referee.timeline.note(self.processes.now, Some(account), "the task is repeated".into());
-        referee.note_retry();
+        self.observe(Observation::Retry);
 
         let before = self.config_and_addresses(account);
         self.run_task(line, None);
@@ -87,7 +74,7 @@ impl FamilyDay<'_> {
         if after != before {
             let name = account.names().next().expect("an account has names");
             let text = format!("changes from {before:?} to {after:?}");
-            self.note_breach(Promise::RepeatedTaskChangesNothing, name, &text);
+            self.observe(Observation::RepeatEffect(name, &text));
         }
     }
 
@@ -97,21 +84,22 @@ impl FamilyDay<'_> {
         let before = self.treatments();
         let has_succeeded = self.run_command(&line.split(' ').collect::<Vec<_>>()) == 0;
 
+        let errors = self.installation().errors();
         // It fails if a name lacks an address, or if the provider refuses it.
-        assert!(has_succeeded || self.errors().contains("update"), "{line}: {}", self.errors());
+        assert!(has_succeeded || errors.contains("update"), "{line}: {errors}");
 
         for ((name, family, old), (.., new)) in before.into_iter().zip(self.treatments()) {
             let may_change = has_succeeded && subject == Some((name, family));
             if new != old && !may_change {
                 let text = format!("{} was {old:?}, and is {new:?}", record_type(family));
-                self.note_breach(Promise::TaskLeavesOtherRecords, name, &text);
+                self.observe(Observation::SideEffect(name, &text));
             }
         }
         has_succeeded
     }
 
     fn treatments(&self) -> Vec<(Name, Family, Treatment)> {
-        let installation = &self.installations[MAIN];
+        let installation = self.installation();
         let config: Value = toml::from_str(&installation.config()).expect("valid TOML");
         let state: Value = serde_json::from_str(&installation.saved_state()).unwrap_or_default();
 
@@ -125,14 +113,20 @@ impl FamilyDay<'_> {
     }
 
     fn config_and_addresses(&self, account: Account) -> (String, Vec<BTreeSet<IpAddr>>) {
-        let providers = &self.processes.servers.providers;
+        let providers = &self.servers.providers;
         let addresses =
             account.names().map(|name| BTreeSet::from_iter(providers.addresses_of(name)));
-        (self.installations[MAIN].config(), addresses.collect())
+        (self.installation().config(), addresses.collect())
     }
 
-    fn note_breach(&mut self, promise: Promise, name: Name, text: &str) {
-        self.processes.observer.timeline.note_breach(self.processes.now, promise, name, text);
+    /// Whether a record of the account lacks its current address.
+    fn is_update_due(&self, account: Account) -> bool {
+        let mut records = self.config.active_records();
+        records.retain(|record| record.name.account == account);
+        records.iter().any(|record| {
+            let published = self.servers.providers.addresses_of(record.name);
+            self.address(record.family).is_some_and(|current| !published.contains(&current))
+        })
     }
 }
 
