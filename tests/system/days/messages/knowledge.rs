@@ -64,6 +64,8 @@ pub(super) struct RecordKnowledge {
     unclear_update: Period,
     /// DNS has had another address than the confirmed one.
     dns_difference: Period,
+    /// DNS has shown the detected address, for example after a correction in the dashboard.
+    shown_in_dns: Period,
     /// The last request that concerns the record has failed.
     failure: Period,
     /// A listing has shown that the user has corrected the failing record, and the program has not
@@ -84,6 +86,7 @@ impl RecordKnowledge {
             missing_zone: Period::default(),
             unclear_update: Period::default(),
             dns_difference: Period::default(),
+            shown_in_dns: Period::default(),
             failure: Period::default(),
             unreported_correction: Period::default(),
         }
@@ -91,6 +94,9 @@ impl RecordKnowledge {
 
     pub(super) fn note_lookup(&mut self, answer: Option<IpAddr>, now: Time) {
         self.lookup_failure.set(answer.is_none(), now);
+        if answer.is_some() && answer != self.detected {
+            self.shown_in_dns.set(false, now);
+        }
         self.detected = answer.or(self.detected);
         self.compare(now);
     }
@@ -145,6 +151,7 @@ impl RecordKnowledge {
     }
 
     pub(super) fn note_dns_answer(&mut self, addresses: &[IpAddr], now: Time) {
+        self.shown_in_dns.set(self.detected.is_some_and(|own| addresses.contains(&own)), now);
         if self.confirmed.is_some_and(|confirmed| !addresses.contains(&confirmed)) {
             self.dns_difference.set(true, now);
             self.first_doubt.get_or_insert(now);
@@ -220,7 +227,7 @@ impl RecordKnowledge {
                     || was_recent(&self.unclear_update)
             }
             Verdict::Same => {
-                !self.unpublished.has_lasted(reaction, now)
+                (!self.unpublished.has_lasted(reaction, now) || was_recent(&self.shown_in_dns))
                     && !self.missing_zone.has_lasted(reaction, now)
                     && !self.lookup_failure.has_lasted(check_reaction, now)
             }
