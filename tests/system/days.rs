@@ -3,7 +3,8 @@
 //! [`referee`] what happens.
 //!
 //! [`families`], [`history`], [`incidents`], [`left_behind`], [`messages`], [`retries`] and
-//! [`wanted`] are the suites. Each of them names its promises.
+//! [`wanted`] are the suites. Each of them names its promises, and [`mixed`] judges its days by
+//! the promises of all four that have random days.
 //!
 //! `DYNFLARE_TEST_SEEDS=0..50` selects other days, and `DYNFLARE_TEST_PROGRAM` is the path of
 //! another build to test. [`transcript`] compares two builds.
@@ -19,6 +20,7 @@ mod incidents;
 pub(crate) mod labs;
 mod left_behind;
 mod messages;
+mod mixed;
 mod program;
 mod providers;
 mod referee;

@@ -27,12 +27,12 @@ use super::home::config::{HomeConfig, LISTEN, NameConfig};
 use super::home::lookups::LookupServices;
 use super::home::{HomeReport, SimulatedHome};
 use super::selected_seeds;
-use super::step::Step::{self, CorrectUnlisted, Review, Wait};
+use super::step::Step::{CorrectUnlisted, Review, Wait};
 use super::suite::{Day, run_seeds};
 use super::timeline::DayOutcome;
 use dynflare_testkit::length::length;
 use referee::HistoryReferee;
-use script::{Hostnames, mixed_day, random_day};
+use script::{Hostnames, random_day};
 
 type HistoryHome<'a> = SimulatedHome<'a, HistoryReferee>;
 
@@ -61,18 +61,16 @@ fn run_day(day: &Day, config: HomeConfig, script: impl Fn(&mut HistoryHome) + Sy
     })
 }
 
-fn run_watched_day(day: &Day, hostnames: Hostnames, steps: &[Step]) -> DayOutcome {
-    run_day(day, config(hostnames, "update_unlisted = true"), |home| {
-        home.reports = &[HomeReport::StatusText];
-        home.take(&[&[Wait(5)], steps, &[Review]].concat());
-    })
-}
-
 /// One day has every kind of episode, so a quick run needs only one.
 fn run_days(hostnames: Hostnames) {
     let seeds = selected_seeds().unwrap_or(length(0..1, 0..15));
     run_seeds(&format!("history-{hostnames:?}"), seeds, |day| {
-        run_watched_day(day, hostnames, &random_day(day.seed, hostnames))
+        run_day(day, config(hostnames, "update_unlisted = true"), |home| {
+            home.reports = &[HomeReport::StatusText];
+            home.apply(Wait(5));
+            home.take(&random_day(day.seed, hostnames));
+            home.apply(Review);
+        })
     });
 }
 
@@ -89,13 +87,4 @@ fn the_history_is_true_with_dual_stack() {
 #[test]
 fn the_history_is_true_with_a_mix_of_hostnames() {
     run_days(Hostnames::Mixed);
-}
-
-#[test]
-fn the_history_is_true_with_short_drops_power_cuts_tasks_and_two_cron_lines() {
-    let seeds = selected_seeds().unwrap_or(length(0..1, 0..15));
-    run_seeds("mixed", seeds, |day| {
-        let hostnames = if day.seed % 2 == 0 { Hostnames::Ipv4 } else { Hostnames::DualStack };
-        run_watched_day(day, hostnames, &mixed_day(day.seed))
-    });
 }

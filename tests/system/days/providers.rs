@@ -191,6 +191,11 @@ impl Providers {
         self.records_of(name).iter().map(|record| record.address).collect()
     }
 
+    pub(super) fn is_proxied(&self, name: Name) -> bool {
+        let records = self.cloudflare.records(Account::Cloudflare.zone());
+        records.iter().any(|record| record.proxied && record.name == name.to_string())
+    }
+
     /// What the provider's name servers have for a name.
     pub(super) fn served_addresses(&self, name: Name, now: Time) -> Vec<IpAddr> {
         let is_deletion = |fault: &ProviderFault| {
@@ -200,8 +205,7 @@ impl Providers {
             return Vec::new();
         }
 
-        let records = self.cloudflare.records(Account::Cloudflare.zone());
-        if records.iter().any(|record| record.proxied && record.name == name.to_string()) {
+        if self.is_proxied(name) {
             return PROXY_ADDRESSES.into();
         }
 

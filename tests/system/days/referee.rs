@@ -16,9 +16,11 @@ use std::net::IpAddr;
 pub(super) enum Observation<'a> {
     /// The home is about to take this step.
     Step(Step),
-    /// The home gets this address, or loses the IP version.
+    /// The home gets this address, or cannot use the IP version.
     Address(Family, Option<IpAddr>),
     Fault(ProviderFault),
+    /// The faults of this account end.
+    Repair(Account),
     /// Someone else gives a record this address, or deletes it.
     OutsideChange(Name, Family, Option<IpAddr>),
     /// The providers have already processed it.
@@ -70,5 +72,19 @@ pub(super) trait Referee: Send {
     /// The broken promises. A referee that only collects facts for its test has none.
     fn finish(&mut self) -> DayOutcome {
         DayOutcome::default()
+    }
+}
+
+/// Several referees that watch the same day.
+impl Referee for Vec<Box<dyn Referee>> {
+    fn observe(&mut self, observation: Observation, now: Time, providers: &Providers) {
+        for referee in self {
+            referee.observe(observation, now, providers);
+        }
+    }
+
+    fn finish(&mut self) -> DayOutcome {
+        let breaches = self.iter_mut().flat_map(|referee| referee.finish().breaches).collect();
+        DayOutcome { breaches, outage_delays: Vec::new() }
     }
 }

@@ -32,14 +32,21 @@ pub(super) fn parse_time(seconds: &Value) -> Option<Time> {
 
 /// Whether the daemon is still working on the account, so that its status is about to change.
 pub(super) fn is_busy(status: &Value, account: Account) -> bool {
-    let is_unanswered = |name| !find_record(status, name)["unanswered"].is_null();
-    status["in_round"] == true || account.names().any(is_unanswered)
+    let is_unanswered = |record: &Value| {
+        let name = record["name"].as_str().and_then(Name::find);
+        name.is_some_and(|name| name.account == account) && !record["unanswered"].is_null()
+    };
+    let mut records = status["records"].as_array().into_iter().flatten();
+    status["in_round"] == true || records.any(is_unanswered)
 }
 
+/// The A record of a name.
 pub(super) fn find_record(report: &Value, name: Name) -> &Value {
     let text = name.to_string();
     let mut records = report["records"].as_array().into_iter().flatten();
-    records.find(|record| record["name"] == text).unwrap_or_else(|| panic!("no {name}: {report}"))
+    records
+        .find(|record| record["name"] == text && record["type"] == "A")
+        .unwrap_or_else(|| panic!("no {name}: {report}"))
 }
 
 /// Version 0.4 only says this in its hint.

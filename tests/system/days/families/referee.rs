@@ -1,9 +1,10 @@
 //! Checks the promises of a day with both families. It only knows what has happened in the home and
-//! at the providers, and what the program has reported.
+//! at the providers, and what the program has reported. It ignores the names at Cloudflare.
 
 use crate::days::accounts::{Account, Name};
 use crate::days::clock::{HOUR, SECOND, Time, format_time};
 use crate::days::faults::FaultKind;
+use crate::days::home::EVENT_TIME;
 use crate::days::home::config::{FamilyUsage, HomeConfig, TaskCommand, UsageChange, record_type};
 use crate::days::providers::{ProviderRequest, Providers};
 use crate::days::referee::{Observation, Referee};
@@ -52,6 +53,8 @@ pub(crate) struct FamilyReferee {
     records: Vec<FamilyRecord>,
     /// The addresses that the home has now.
     addresses: BTreeMap<Family, IpAddr>,
+    /// When an address of the home or of a record has last changed.
+    last_change: Time,
     confirm: bool,
     dns: DnsBehavior,
     needless_requests: Vec<(Name, Time)>,
@@ -86,6 +89,7 @@ impl FamilyReferee {
         Self {
             records,
             addresses: BTreeMap::new(),
+            last_change: 0,
             confirm: config.confirm,
             dns: DnsBehavior::Current,
             needless_requests: Vec::new(),
@@ -99,6 +103,7 @@ impl FamilyReferee {
     }
 
     fn note_address(&mut self, now: Time, family: Family, address: Option<IpAddr>) {
+        self.last_change = now;
         let text = if let Some(address) = address {
             self.addresses.insert(family, address);
             format!("new address {address}")
@@ -166,6 +171,7 @@ impl FamilyReferee {
         family: Family,
         address: Option<IpAddr>,
     ) {
+        self.last_change = now;
         let record = self.record_mut(name, family);
         if record.address == address {
             return;
@@ -182,7 +188,12 @@ impl FamilyReferee {
     fn judge_report(&mut self, now: Time, report: &Value, origin: &str) {
         let entries = report["records"].as_array().filter(|entries| !entries.is_empty());
         for entry in entries.unwrap_or_else(|| panic!("no records: {report}")) {
-            let name = entry["name"].as_str().and_then(Name::find).expect("a name of the day");
+            let name = entry["name"].as_str().expect("a name");
+            if name.ends_with(Account::Cloudflare.zone()) {
+                continue;
+            }
+
+            let name = Name::find(name).expect("a name of the day");
             let family = if entry["type"] == "A" { Family::V4 } else { Family::V6 };
             let record = self.record(name, family);
 
@@ -399,6 +410,7 @@ impl FamilyReferee {
 
     fn note_server_event(&mut self, event: &ServerEvent, now: Time, providers: &Providers) {
         match event {
+            ServerEvent::Provider(request) if request.account.is_readable() => {}
             ServerEvent::Provider(request) => {
                 self.timeline.note_request(request);
                 for name in &request.names {
@@ -428,7 +440,7 @@ impl Referee for FamilyReferee {
             }
             Observation::Address(family, address) => self.note_address(now, family, address),
             Observation::Fault(fault) => self.timeline.note_fault(fault),
-            Observation::OutsideChange(name, family, address) => {
+            Observation::OutsideChange(name, family, address) if !name.account.is_readable() => {
                 self.note_outside_change(now, name, family, address);
             }
             Observation::Server(event) => self.note_server_event(event, now, providers),
@@ -448,7 +460,9 @@ impl Referee for FamilyReferee {
                 self.judge_report(now, report, "the run");
                 self.last_results = report["records"].clone();
             }
-            Observation::Status(status) => self.judge_report(now, status, "the status"),
+            Observation::Status(status) if now >= self.last_change + EVENT_TIME => {
+                self.judge_report(now, status, "the status");
+            }
             _ => {}
         }
     }

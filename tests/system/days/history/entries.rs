@@ -30,6 +30,8 @@ pub(super) struct ShownProblem {
     /// Whether a power cut has ended it. The daemon only knows that time to the hour.
     is_cut: bool,
     outdated: Time,
+    /// [`ShownProblems::total_outdated`] at its end.
+    total_outdated: Time,
     /// Whether that includes a power cut, which the daemon lets start up to an hour early.
     has_outdated_gap: bool,
 }
@@ -101,6 +103,8 @@ pub(super) struct ShownProblems {
     /// After a power cut, its time, and the problems that have had an entry before.
     interrupted: Option<(Range<Time>, BTreeSet<Cause>)>,
     is_outdated: bool,
+    /// For how long the status has shown an old address in the whole day.
+    total_outdated: Time,
     last_report: Time,
 }
 
@@ -141,27 +145,36 @@ impl ShownProblems {
                 has_alarm: is_continued,
                 is_cut: false,
                 outdated: if has_outdated_gap { now - cut.start } else { 0 },
+                total_outdated: self.total_outdated,
                 has_outdated_gap,
             });
-            problem.last_check = now;
-            problem.checks += 1;
+
+            // Once the line is back, an account keeps its last result until its next attempt.
+            if cause != Cause::Line || silence.is_some() {
+                problem.last_check = now;
+                problem.checks += 1;
+            }
         }
     }
 
-    /// Opens a problem again if only a brief one has been between its end and its return.
+    /// Opens a problem again if only a brief one has been between its end and its return. With
+    /// several accounts, the brief one can overlap both.
     fn continue_hidden(&mut self, cause: Cause, operation: Operation, now: Time) {
-        let [.., earlier, between] = &self.ended[..] else { return };
-        let was_hidden = earlier.cause == cause
-            && between.time == (earlier.time.end..now)
-            && between.needs_entry(operation) == Some(false);
-        if !was_hidden {
+        let Some(index) = self.ended.iter().rposition(|one| one.cause == cause) else { return };
+        let end = self.ended[index].time.end;
+        let has_hidden_it = |other: &ShownProblem| {
+            other.time.start <= end
+                && other.time.end == now
+                && other.needs_entry(operation) == Some(false)
+        };
+        if !self.ended.iter().chain(self.open.values()).any(has_hidden_it) {
             return;
         }
 
-        let outdated_meanwhile = between.outdated;
-        let mut problem = self.ended.remove(self.ended.len() - 2);
+        let mut problem = self.ended.remove(index);
         problem.time.end = now;
-        problem.outdated += outdated_meanwhile;
+        problem.outdated += self.total_outdated - problem.total_outdated;
+        problem.total_outdated = self.total_outdated;
         self.open.insert(cause, problem);
     }
 
@@ -188,11 +201,12 @@ impl ShownProblems {
     }
 
     fn advance(&mut self, now: Time) {
+        let outdated = if self.is_outdated { now - self.last_report } else { 0 };
+        self.total_outdated += outdated;
         for problem in self.open.values_mut() {
             problem.time.end = now;
-            if self.is_outdated {
-                problem.outdated += now - self.last_report;
-            }
+            problem.outdated += outdated;
+            problem.total_outdated = self.total_outdated;
         }
         self.last_report = now;
     }

@@ -12,6 +12,7 @@ use crate::days::servers::ServerEvent;
 use crate::days::step::{Step, Trouble};
 use crate::days::timeline::{DayOutcome, Promise, Timeline};
 use dynflare_core::address::Family;
+use itertools::Itertools as _;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -81,6 +82,7 @@ impl HistoryReferee {
                     self.outages.push(now..Time::MAX);
                 }
             }
+            Step::Fault(..) => _ = self.possible_causes.insert(Cause::Provider),
             Step::End(trouble) if trouble.is_outage() => {
                 self.outages.last_mut().expect("an outage").end = now;
             }
@@ -165,7 +167,8 @@ impl HistoryReferee {
             (Promise::NoFalseGreenBar, self.check_gaps(&lines)),
         ] {
             if let Err(text) = verdict {
-                self.note_breach(now, promise, &format!("{text}\n{history}"));
+                let shown = self.problems.ended.iter().map(|one| format!("{one:?}")).join("\n");
+                self.note_breach(now, promise, &format!("{text}\n{history}{shown}"));
             }
         }
     }

@@ -3,7 +3,7 @@
 use crate::days::accounts::{HOME, NAS};
 use crate::days::step::Step::{
     self, Begin, CheckNow, CorrectListed, CorrectUnlisted, Diagnose, End, NewAddresses, Parking,
-    Pause, PowerCut, Rest, Restart, SecondCronLine, SetTtl, Wait,
+    Pause, PowerCut, Rest, Restart, SetTtl, Wait,
 };
 use crate::days::step::Trouble::{
     self, FullOutage, Ipv4Outage, Ipv6Loss, ProviderOutage, ReadOnlyDomain, RevokedToken,
@@ -52,25 +52,7 @@ pub(super) fn random_day(seed: u64, hostnames: Hostnames) -> Vec<Step> {
     in_random_order(episodes, random)
 }
 
-/// Troubles that interrupt each other, with tasks and power cuts in between. In the second half of
-/// the day, two cron lines share them.
-pub(super) fn mixed_day(seed: u64) -> Vec<Step> {
-    let random = &mut Random::new(seed);
-
-    let one_job = vec![short_drop(random), outdated_power_cut(random), repair_by_task(random)];
-    let two_jobs = vec![
-        short_drop(random),
-        chain(random, [FullOutage, ProviderOutage]),
-        vec![NewAddresses, SetTtl(HOME, 600)],
-    ];
-
-    let mut steps = in_random_order(one_job, random);
-    steps.extend([SecondCronLine, Wait(6)]);
-    steps.extend(in_random_order(two_jobs, random));
-    steps
-}
-
-fn in_random_order(mut episodes: Vec<Vec<Step>>, random: &mut Random) -> Vec<Step> {
+pub(crate) fn in_random_order(mut episodes: Vec<Vec<Step>>, random: &mut Random) -> Vec<Step> {
     episodes.sort_by_cached_key(|_| random.below(1000));
     episodes.into_iter().flat_map(|steps| steps.into_iter().chain([Wait(11), Rest])).collect()
 }
@@ -90,7 +72,7 @@ fn begin(trouble: Trouble) -> Vec<Step> {
 }
 
 /// The second trouble begins when the first one ends.
-fn chain(random: &mut Random, troubles: [Trouble; 2]) -> Vec<Step> {
+pub(crate) fn chain(random: &mut Random, troubles: [Trouble; 2]) -> Vec<Step> {
     let mut steps = Vec::new();
     for trouble in shuffle(random, troubles) {
         steps.extend(begin(trouble));
@@ -100,7 +82,7 @@ fn chain(random: &mut Random, troubles: [Trouble; 2]) -> Vec<Step> {
 }
 
 /// The second trouble begins during the first one, and either can end first.
-fn overlap(random: &mut Random, troubles: [Trouble; 2]) -> Vec<Step> {
+pub(crate) fn overlap(random: &mut Random, troubles: [Trouble; 2]) -> Vec<Step> {
     let mut steps = begin(troubles[0]);
     steps.push(Wait(8));
     steps.extend(begin(troubles[1]));
@@ -126,7 +108,7 @@ fn correction(random: &mut Random) -> Vec<Step> {
 }
 
 /// The power is cut, with or without a problem.
-fn power_cut(random: &mut Random) -> Vec<Step> {
+pub(crate) fn power_cut(random: &mut Random) -> Vec<Step> {
     let cut = PowerCut(pick(&[4, 9, 72], random));
     let trouble = pick(&[RevokedToken, ProviderOutage], random);
     if random.chance(1, 3) {
@@ -136,13 +118,13 @@ fn power_cut(random: &mut Random) -> Vec<Step> {
 }
 
 /// The token is dead and the address has changed when the power is cut.
-fn outdated_power_cut(random: &mut Random) -> Vec<Step> {
+pub(crate) fn outdated_power_cut(random: &mut Random) -> Vec<Step> {
     let cut = PowerCut(pick(&[9, 24], random));
     [begin(RevokedToken), vec![Wait(6), cut, Wait(6), End(RevokedToken)]].concat()
 }
 
 /// The line drops for a single check while the provider fails.
-fn short_drop(random: &mut Random) -> Vec<Step> {
+pub(crate) fn short_drop(random: &mut Random) -> Vec<Step> {
     let mut steps = begin(ProviderOutage);
     steps.extend([Wait(17), Begin(FullOutage), CheckNow, Wait(1), End(FullOutage)]);
     steps.extend([Wait(pick(&[6, 16], random)), End(ProviderOutage)]);
@@ -150,12 +132,12 @@ fn short_drop(random: &mut Random) -> Vec<Step> {
 }
 
 /// A task is the first to find that a trouble is over.
-fn repair_by_task(random: &mut Random) -> Vec<Step> {
+pub(crate) fn repair_by_task(random: &mut Random) -> Vec<Step> {
     let trouble = pick(&[FullOutage, ProviderOutage], random);
     [begin(trouble), vec![Wait(17), End(trouble), SetTtl(HOME, 120)]].concat()
 }
 
-fn read_only_domain() -> Vec<Step> {
+pub(crate) fn read_only_domain() -> Vec<Step> {
     let mut steps = vec![CorrectUnlisted, Begin(ReadOnlyDomain), NewAddresses, Wait(16)];
     steps.extend([End(ReadOnlyDomain), CorrectUnlisted, CheckNow]);
     steps

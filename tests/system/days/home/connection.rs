@@ -24,9 +24,14 @@ pub(crate) fn home_address(family: Family, number: u8) -> IpAddr {
 }
 
 impl<R: Referee> SimulatedHome<'_, R> {
-    /// `None` while the machine lacks this IP version.
+    /// `None` while the machine cannot use this IP version.
     pub(super) fn address(&self, family: Family) -> Option<IpAddr> {
-        let is_lost = family == Family::V6 && self.troubles.contains(&Trouble::Ipv6Loss);
+        let own_trouble = match family {
+            Family::V4 => Trouble::Ipv4Outage,
+            Family::V6 => Trouble::Ipv6Loss,
+        };
+        let is_lost =
+            [own_trouble, Trouble::FullOutage].iter().any(|one| self.troubles.contains(one));
         (!is_lost).then(|| self.addresses[&family])
     }
 
@@ -124,6 +129,9 @@ impl<R: Referee> SimulatedHome<'_, R> {
         for account in Account::ALL {
             self.apply_troubles(account);
         }
+        for family in Family::BOTH {
+            self.observe(Observation::Address(family, self.address(family)));
+        }
     }
 
     /// Gives an account the fault of the trouble that its requests meet first.
@@ -169,5 +177,6 @@ impl<R: Referee> SimulatedHome<'_, R> {
 
     fn end_faults(&mut self, account: Account) {
         self.servers.providers.end_faults(account);
+        self.observe(Observation::Repair(account));
     }
 }

@@ -1,11 +1,10 @@
 //! What each step does to the home.
 
-use super::SimulatedHome;
 use super::config::{TaskCommand, UsageChange};
+use super::{MAIN, SimulatedHome, TICK};
 use crate::days::accounts::Account;
 use crate::days::clock::{HOUR, MINUTE};
 use crate::days::faults::FaultKind;
-use crate::days::home::{MAIN, TICK};
 use crate::days::referee::{Observation, Referee};
 use crate::days::servers::PARKING_ADDRESS;
 use crate::days::step::Step;
@@ -43,7 +42,11 @@ impl<R: Referee> SimulatedHome<'_, R> {
 
             Step::NewAddress(address) => self.connect(address),
             Step::NextAddress(family) => self.move_address(family, 1),
-            Step::NewAddresses => _ = Family::BOTH.map(|family| self.move_address(family, 1)),
+            Step::NewAddresses => {
+                for family in Family::BOTH {
+                    self.move_address(family, 1);
+                }
+            }
             Step::OldAddress(family) => self.move_address(family, -1),
             Step::Begin(trouble) => self.set_trouble(trouble, true),
             Step::End(trouble) => self.set_trouble(trouble, false),

@@ -9,7 +9,7 @@ use crate::days::program::Operation;
 use crate::days::referee::{Observation, Referee};
 
 impl<R: Referee> SimulatedHome<'_, R> {
-    /// Adds a cron line for this entry. It has no notifications, and a daemon has no such neighbour.
+    /// Adds a cron line for this entry. It has no notifications. A daemon gets no such neighbour.
     pub(crate) fn add_job(&mut self, entry: &str) {
         if self.day.operation == Operation::Daemon {
             return;

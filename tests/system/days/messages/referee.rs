@@ -13,6 +13,7 @@ use crate::days::providers::{ProviderRequest, Providers};
 use crate::days::referee::{Observation, Referee};
 use crate::days::reports::parse_time;
 use crate::days::servers::ServerEvent;
+use crate::days::step::Step;
 use crate::days::timeline::{DayOutcome, Promise, Timeline};
 use dynflare_core::address::Family;
 use serde_json::{Value, json};
@@ -42,6 +43,8 @@ pub(crate) struct MessageReferee {
     timeline: Timeline,
     /// The JSON of the last status.
     status: Value,
+    /// The hostname of a running task. Without a daemon, a task checks no other one.
+    task_subject: Option<Name>,
     /// The messages for people, each as `TITLE: TEXT`.
     pub(super) phone: Vec<String>,
 }
@@ -58,6 +61,7 @@ impl MessageReferee {
             records,
             timeline: Timeline::default(),
             status: Value::Null,
+            task_subject: None,
             phone: Vec::new(),
         }
     }
@@ -181,6 +185,10 @@ impl MessageReferee {
 
     fn learn(&mut self, index: usize, now: Time, learn: impl FnOnce(&mut RecordKnowledge)) {
         let RecordState { knowledge, alarms } = &mut self.records[index];
+        if self.task_subject.is_some_and(|name| name != knowledge.record.name) {
+            return;
+        }
+
         learn(knowledge);
         for alarms in alarms {
             alarms.follow(knowledge, now);
@@ -357,7 +365,11 @@ impl MessageReferee {
             }
             ServerEvent::DnsQuery(name, rtype) => {
                 let question = json!({ "name": name, "type": rtype.to_string() });
-                for index in self.indexes_where(|record| is_record(&question, record)) {
+                // The addresses of a proxy say nothing about the record.
+                let is_shown = |record: HomeRecord| {
+                    is_record(&question, record) && !providers.is_proxied(record.name)
+                };
+                for index in self.indexes_where(is_shown) {
                     let answer = providers.served_addresses(self.record(index).name, now);
                     self.learn(index, now, |knowledge| knowledge.note_dns_answer(&answer, now));
                 }
@@ -378,7 +390,13 @@ impl MessageReferee {
 impl Referee for MessageReferee {
     fn observe(&mut self, observation: Observation, now: Time, providers: &Providers) {
         match observation {
-            Observation::Step(step) => self.timeline.note(now, None, format!("{step:?}")),
+            Observation::Step(step) => {
+                self.timeline.note(now, None, format!("{step:?}"));
+                self.task_subject = match (step, self.operation) {
+                    (Step::SetTtl(name, _), Operation::Cron) => Some(name),
+                    _ => None,
+                };
+            }
             Observation::Server(event) => self.note_server_event(event, now, providers),
             Observation::Run { .. } => self.note_run(),
             Observation::Status(status) => {

@@ -1,7 +1,6 @@
 //! Checks the promises. It only knows what the providers have received, and what the program has
 //! reported.
 
-use super::script::OLD_ADDRESS;
 use crate::days::accounts::{Account, Name};
 use crate::days::clock::{HOUR, MINUTE, SECOND, Time, format_time};
 use crate::days::faults::{FaultKind, ProviderFault};
@@ -13,6 +12,7 @@ use crate::days::servers::ServerEvent;
 use crate::days::step::Step;
 use crate::days::table::{RequestHistory, TIMEOUT, has_failed_for, is_outage, is_outage_fault};
 use crate::days::timeline::{DayOutcome, Promise, Timeline};
+use dynflare_core::address::Family;
 use serde_json::Value;
 use std::net::{IpAddr, Ipv4Addr};
 use std::ops::Range;
@@ -49,14 +49,18 @@ struct NameState {
     repeats: Vec<Time>,
     /// Whether it has missed its time for the home's current address.
     is_late: bool,
+    /// The address that someone else has last given it. Corrections have waits of their own.
+    foreign_address: Option<Ipv4Addr>,
 }
 
 pub(crate) struct RetryReferee {
     operation: Operation,
     faults: Vec<ProviderFault>,
     address: Ipv4Addr,
-    /// Since when the home has it.
+    /// Since when the home has it, and has been able to find that out.
     changed: Time,
+    /// The promises about times do not apply while the home has no IPv4.
+    is_offline: bool,
     names: Vec<NameState>,
     history: RequestHistory,
     /// The starts of the finished runs from cron.
@@ -72,20 +76,22 @@ impl RetryReferee {
     pub(crate) fn new(operation: Operation, names: impl IntoIterator<Item = Name>) -> Self {
         let state = |name| NameState {
             name,
-            address: OLD_ADDRESS,
+            address: Ipv4Addr::UNSPECIFIED,
             outdated_since: 0,
             claim: None,
             announcement: None,
             was_unclear: false,
             repeats: Vec::new(),
             is_late: false,
+            foreign_address: None,
         };
         Self {
             operation,
             timeline: Timeline::default(),
             faults: Vec::new(),
-            address: OLD_ADDRESS,
+            address: Ipv4Addr::UNSPECIFIED,
             changed: 0,
+            is_offline: false,
             names: names.into_iter().map(state).collect(),
             history: RequestHistory::default(),
             runs: Vec::new(),
@@ -132,11 +138,45 @@ impl RetryReferee {
 
         self.address = address;
         self.changed = now;
+        self.is_offline = false;
         self.has_news = true;
     }
 
+    fn note_step(&mut self, step: Step, now: Time) {
+        self.timeline.note(now, None, format!("{step:?}"));
+        match step {
+            Step::Restart if self.operation == Operation::Daemon => self.note_restart(now),
+            Step::PowerCut(hours) => {
+                self.changed = now + hours * HOUR;
+                self.history.note_restart(now);
+                self.forget_announcements();
+            }
+            Step::CheckNow | Step::SetTtl(..) => self.forget_announcements(),
+            _ => {}
+        }
+    }
+
+    /// There is a reason for other times than the announced ones.
+    fn forget_announcements(&mut self) {
+        for state in &mut self.names {
+            state.announcement = None;
+        }
+    }
+
+    fn note_outside_change(&mut self, name: Name, address: Ipv4Addr) {
+        for state in self.names.iter_mut().filter(|state| state.name == name) {
+            state.address = address;
+            state.foreign_address = (address != self.address).then_some(address);
+            state.announcement = None;
+        }
+    }
+
+    fn has_old_address(&self, index: usize) -> bool {
+        let NameState { address, foreign_address, .. } = self.names[index];
+        !self.is_offline && address != self.address && Some(address) != foreign_address
+    }
+
     fn note_restart(&mut self, now: Time) {
-        self.timeline.note(now, None, "the daemon restarts".to_owned());
         self.history.note_restart(now);
         for state in self.names.iter_mut().filter(|state| state.name.account.is_readable()) {
             state.announcement = None;
@@ -299,6 +339,10 @@ impl RetryReferee {
 
     /// The first time that the status gives counts, until there is a reason for another one.
     fn note_announcement(&mut self, index: usize, now: Time) {
+        if self.is_offline {
+            return;
+        }
+
         let state = &mut self.names[index];
         let announcement = match (state.claim, self.operation) {
             (Some(Claim::NextTry(at)), _) => {
@@ -317,8 +361,8 @@ impl RetryReferee {
 
     /// Checks that a name with an old address still has time.
     fn judge_delay(&mut self, index: usize, now: Time) {
-        let NameState { name, address, is_late, .. } = self.names[index];
-        if address == self.address || is_late || self.history.final_refusal(name).is_some() {
+        let NameState { name, is_late, .. } = self.names[index];
+        if !self.has_old_address(index) || is_late || self.history.final_refusal(name).is_some() {
             return;
         }
 
@@ -334,7 +378,7 @@ impl RetryReferee {
         let is_late = match self.operation {
             Operation::Daemon => {
                 let margin = if has_second_attempt { FOLLOW_TIME } else { TOLERANCE };
-                now > (free + margin).max(self.changed + FOLLOW_TIME)
+                now > free.saturating_add(margin).max(self.changed + FOLLOW_TIME)
             }
             Operation::Cron => {
                 let runs = self.runs.iter().filter(|start| **start >= free).count();
@@ -420,7 +464,7 @@ impl RetryReferee {
     /// Checks a report that calls a name up to date.
     fn judge_success(&mut self, index: usize, now: Time, report: &str) {
         let address = self.names[index].address;
-        if address != self.address {
+        if self.has_old_address(index) {
             let text = format!("has the old address {address}, but {report} calls it up to date");
             self.note_breach(index, now, Promise::NoFalseSuccess, &text);
         }
@@ -429,13 +473,23 @@ impl RetryReferee {
 
 impl Referee for RetryReferee {
     fn observe(&mut self, observation: Observation, now: Time, providers: &Providers) {
-        let is_daemon = self.operation == Operation::Daemon;
         match observation {
-            Observation::Step(Step::Restart) if is_daemon => self.note_restart(now),
+            Observation::Step(step) => self.note_step(step, now),
             Observation::Address(_, Some(IpAddr::V4(address))) => self.note_address(now, address),
+            Observation::Address(Family::V4, None) => {
+                self.is_offline = true;
+                self.forget_announcements();
+            }
+            Observation::Address(Family::V6, _)
+            | Observation::Retry
+            | Observation::TaskStart(..)
+            | Observation::Diagnosis(..) => self.forget_announcements(),
             Observation::OutsideChange(name, _, Some(IpAddr::V4(address))) => {
-                for state in self.names.iter_mut().filter(|state| state.name == name) {
-                    state.address = address;
+                self.note_outside_change(name, address);
+            }
+            Observation::Repair(account) => {
+                for fault in self.faults.iter_mut().filter(|fault| fault.account == account) {
+                    fault.end = fault.end.min(now);
                 }
             }
             Observation::Fault(fault) => {
@@ -448,7 +502,7 @@ impl Referee for RetryReferee {
             Observation::Run { start, report: Some(report), status } => {
                 self.judge_run(start..now, report, status);
             }
-            Observation::Status(status) if is_daemon => {
+            Observation::Status(status) if self.operation == Operation::Daemon => {
                 self.next_look = self.judge_daemon(now, status);
             }
             _ => {}
@@ -462,7 +516,8 @@ impl Referee for RetryReferee {
 }
 
 fn only_address(providers: &Providers, name: Name) -> Ipv4Addr {
-    let addresses = providers.addresses_of(name);
+    let mut addresses = providers.addresses_of(name);
+    addresses.retain(IpAddr::is_ipv4);
     let [IpAddr::V4(address)] = addresses[..] else { panic!("{name} has {addresses:?}") };
     address
 }
