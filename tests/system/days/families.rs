@@ -24,13 +24,14 @@
 //! Doing nothing would keep all of them, so a record must also follow a new address unless its
 //! provider has refused a request.
 //!
-//! Besides the random days, [`setups`] and [`rules`] have scripted ones with the same referee.
+//! Besides the random days, [`setups`], [`rules`] and [`skipped`] have scripted ones.
 
 mod pace;
 pub(super) mod referee;
 mod rules;
 mod script;
 mod setups;
+mod skipped;
 
 use super::accounts::{Account, DUCK_DNS, NO_IP, Name};
 use super::home::config::HomeConfig;

@@ -34,6 +34,7 @@ mod refusals;
 mod removed_records;
 mod responses;
 mod restored_names;
+mod skipped_records;
 mod unclear_updates;
 mod unsaved_state;
 mod waits;
@@ -76,6 +77,7 @@ pub(super) async fn update<'a>(
     corrections::look_for_effects(account, &events, &mut unchanged).await;
 
     judge_looks(&mut events, &unchanged);
+    skipped_records::add_addresses(account, &mut events).await;
     gone_records::end_warnings(account, &mut events, &unchanged).await;
     events
 }
