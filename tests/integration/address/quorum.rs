@@ -162,6 +162,30 @@ async fn too_few_operators_for_the_quorum_is_a_configuration_error() {
 }
 
 #[dynflare_testkit::test]
+async fn a_single_source_decides_unless_the_user_has_asked_for_more_votes() {
+    let lab = world().await;
+
+    for option in ["--panel", "--quorum"] {
+        let ran = lab.update(&[RECORD], &["-s", "ipify", option, "3"]).await.exits(2);
+        assert!(ran.stderr.contains("`pool` has only 1 independent trusted source"), "{ran:?}");
+    }
+    assert_eq!(contents(&lab), ["198.51.100.4"]);
+
+    lab.update(&[RECORD], &["-s", "ipify"]).await.exits(0);
+    assert_eq!(contents(&lab), ["203.0.113.7"]);
+}
+
+#[dynflare_testkit::test]
+async fn a_single_source_whose_answer_can_be_forged_does_not_decide() {
+    let lab = world().await;
+
+    let ran = lab.update(&[RECORD], &["-s", "stun:127.0.0.1"]).await.exits(2);
+
+    assert!(ran.stderr.contains("`pool` has no trusted sources"), "{ran:?}");
+    assert_eq!(lab.cloudflare.log(), []);
+}
+
+#[dynflare_testkit::test]
 async fn detect_shows_the_result_and_each_answer_on_request() {
     let lab = world().await;
     lab.say(1, "198.51.100.66");

@@ -120,7 +120,7 @@ async fn add_and_set_warn_about_options_that_later_checks_lack() {
     let home = ConfiguredUser::new().await;
 
     // The warning comes before the error that the option causes.
-    let ran = home.run(&["add", "lan.example.org", "--source", "interface:lo"]).await.exits(2);
+    let ran = home.run(&["add", "lan.example.org", "--source", "interface:lo"]).await.exits(3);
     let expected = "warning: `--source` replaces the IP lookup services, and is not saved\n  hint: \
                     write `source=interface:lo` after the hostname instead\n";
     assert!(ran.stderr.starts_with(expected), "{ran:?}");

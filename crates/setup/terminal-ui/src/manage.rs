@@ -95,7 +95,7 @@ async fn change_until_accepted(
     terminal: &TerminalSession<'_>,
     interrupt: &Interrupt,
 ) -> Result<(), EditError> {
-    unsaved_options::explain_invalid_source(command, terminal);
+    unsaved_options::explain_source_option(command, terminal);
 
     let mut answers = EarlierAnswers::default();
     // A script can have a terminal too, so only a user who has answered a question is asked again.

@@ -104,7 +104,7 @@ declare_settings! {
         argument: "--source",
         description:
             "IP lookup services and other sources of your IP address; Dynflare picks `panel` of \
-             them at random",
+             them at random; a single source decides alone, unless you set `panel` or `quorum`",
     }
     panel {
         default: "5",
@@ -191,7 +191,8 @@ declare_settings! {
         description:
             "cron expression (minute, hour, day of the month, month, day of the week) that \
              replaces `interval`, or `on events only`; update checks are delayed at random by up \
-             to 30 s to spread the load",
+             to 30 s to spread the load; as a day of the week, `5L` is the last Friday of the \
+             month",
     }
     schedule_timezone {
         default: "the system's time zone",

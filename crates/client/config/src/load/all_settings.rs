@@ -99,7 +99,9 @@ impl<'a> ConfigReader<'a> {
 
         // The vote, which the sources must be able to decide for each record.
         let first_of_vote = self.diagnostics.len();
-        let rules = self.quorum_rules(panel.value, quorum.value, &general, privacy_limit.as_ref());
+        // `privacy` usually leaves only one operator.
+        let one_answer_decides = privacy_limit.is_some() || pool.value.len() == 1;
+        let rules = self.quorum_rules(panel.value, quorum.value, &general, one_answer_decides);
         self.check_pool(&pool.value, &rules, &records, privacy_limit.as_ref());
         if let Some(limit) = &privacy_limit {
             limit.check_families(&pool.value, &records, self);
@@ -239,15 +241,15 @@ impl<'a> ConfigReader<'a> {
         Some(Setting::at(password, &value.location))
     }
 
+    /// The rules of the vote. `one_answer_decides` only applies if the user has set neither number.
     fn quorum_rules(
         &mut self,
         mut panel: Option<usize>,
         mut quorum: Option<usize>,
         general: &GeneralSettings,
-        privacy_limit: Option<&AllowedOperators>,
+        one_answer_decides: bool,
     ) -> QuorumRules {
-        // `privacy` usually leaves only one operator, whose answer then decides by default.
-        if privacy_limit.is_some() && panel.is_none() && quorum.is_none() {
+        if one_answer_decides && panel.is_none() && quorum.is_none() {
             panel = Some(1);
             quorum = Some(1);
         }

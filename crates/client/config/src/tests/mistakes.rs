@@ -131,7 +131,7 @@ const FILES: &[(&str, &str, &str, &str)] = &[
     ),
     ("quorum = 4\npanel = 3", "a quorum of 4 cannot be reached by a panel of 3", "4", ""),
     (
-        "pool = [\"static:192.0.2.1\"]",
+        "pool = [\"static:192.0.2.1\"]\npanel = 5",
         "`quorum` is 3, but `pool` has only 1 independent trusted source",
         "[\"static:192.0.2.1\"]",
         "add sources that someone else runs, or set `quorum = 1` to trust a single one",

@@ -4,7 +4,7 @@ use crate::manage::EditCommand;
 use crate::prompt;
 use crate::terminal::{TerminalSession, require_yes};
 use dynflare_cli_common::options::OutputFormat;
-use dynflare_config::{ConfigArguments, Installation};
+use dynflare_config::{ConfigArguments, Installation, Origin};
 use dynflare_edit::EditError;
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_edit::later_checks::daemon::{DaemonDifference, DaemonOptions};
@@ -18,19 +18,26 @@ use itertools::Itertools as _;
 /// The settings for which a name with its own `source` on this machine has no use.
 const REPLACED_BY_SOURCE: [&str; 5] = ["pool", "panel", "quorum", "rule", "allow"];
 
-/// Says what to write instead if `--source` makes the configuration invalid. The error itself only
-/// leads to `--quorum`.
-pub(super) fn explain_invalid_source(command: EditCommand<'_>, terminal: &TerminalSession<'_>) {
+/// Says what to write instead if the user has probably meant `--source` for one hostname, and has
+/// not chosen a vote that fits. The errors that can follow only lead to `--quorum` or `detect`.
+pub(super) fn explain_source_option(command: EditCommand<'_>, terminal: &TerminalSession<'_>) {
     let arguments = &terminal.invocation.arguments;
-    let is_valid = |arguments: &ConfigArguments| {
+    let load = |arguments: &ConfigArguments| {
         let draft = ConfigDraft::open(terminal.environment, arguments);
-        draft.and_then(|draft| draft.settings_without_secrets()).is_ok()
+        draft.and_then(|draft| draft.settings_without_secrets()).ok()
+    };
+    let has_fitting_vote = || {
+        load(arguments).is_some_and(|settings| {
+            let is_chosen = settings.panel.origin != Origin::Default
+                || settings.quorum.origin != Origin::Default;
+            is_chosen || settings.pool.value.len() > 1
+        })
     };
 
     if matches!(command, EditCommand::Add(_) | EditCommand::Set(_))
         && !given_sources(arguments).is_empty()
-        && !is_valid(arguments)
-        && is_valid(&arguments.only_file())
+        && !has_fitting_vote()
+        && load(&arguments.only_file()).is_some()
     {
         let warning = "`--source` replaces the IP lookup services, and is not saved";
         terminal.output.problem(&Problem::warning(warning).with_hint(hint(&["pool"], arguments)));
