@@ -34,7 +34,7 @@ pub struct CommandOptions {
     pub commands: &'static [&'static str],
     /// The options that can have an effect.
     used: Groups,
-    /// Those of them that the help lists. Everyday commands leave the detection to `detect`.
+    /// Those of them that the help lists. Everyday commands leave the vote to `detect`.
     listed: Groups,
     /// The options that the command itself refuses, or warns about.
     refused: Groups,
@@ -64,7 +64,14 @@ pub const COMMAND_OPTIONS: &[CommandOptions] = &[
             CREDENTIALS,
             &["debug", "dry_run", "print"],
         ],
-        &[FILES, DETAIL, DEBUG, JSON, RECORDS, &["ca_file", "dry_run", "print"]],
+        &[
+            FILES,
+            DETAIL,
+            DEBUG,
+            JSON,
+            RECORDS,
+            &["source", "privacy", "ca_file", "dry_run", "print"],
+        ],
     ),
     row(&["plan", "run", "check"], ROUND, ROUND_HELP),
     row(

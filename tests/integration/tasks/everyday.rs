@@ -233,6 +233,8 @@ async fn the_help_is_short_and_guesses_lead_to_the_right_command() {
     let help = run("kick --help").await.exits(0).stdout;
     assert!(help.contains("--state-dir") && !help.contains("--quorum"), "{help}");
     assert!(run("detect --help").await.stdout.contains("--quorum"));
+    let help = run("update --help").await.stdout;
+    assert!(help.contains("--source") && help.contains("--privacy"), "{help}");
     for command in ["update --help", "doctor --help"] {
         let help = run(command).await.stdout;
         assert!(help.lines().count() <= 45, "{help}");

@@ -32,7 +32,7 @@ async fn creates_a_working_configuration_from_arguments() {
     let text = fs::read_to_string(new.join("dynflare.toml")).expect("the configuration");
     assert!(text.contains("records = [\"home.example.org\"]"), "{text}");
     assert!(text.contains("token = \"file:cloudflare-token\""), "{text}");
-    assert_eq!(ran.stderr.matches("`privacy = \"provider-only\"`").count(), 1, "{}", ran.stderr);
+    assert!(!ran.stderr.contains("provider-only"), "the user has chosen the source: {ran:?}");
     for shown in [&ran.stdout, &ran.stderr, &text] {
         assert!(!shown.contains(TOKEN), "{shown}");
     }

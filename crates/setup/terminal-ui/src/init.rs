@@ -21,7 +21,7 @@ use choices::{NOTHING_WRITTEN, SetupChoices, StartMethod};
 use dynflare_cli_common::exit::Exit;
 use dynflare_cli_common::options::Invocation;
 use dynflare_cli_common::output::Output;
-use dynflare_config::{self as config, Environment, Installation, SERVICE_CONFIG};
+use dynflare_config::{self as config, Environment, Installation, Origin, SERVICE_CONFIG};
 use dynflare_edit::EditError;
 use dynflare_edit::add::AddOptions;
 use dynflare_edit::draft::variables::replaced_client_error;
@@ -223,6 +223,7 @@ async fn set_up(arguments: &Args, terminal: &TerminalSession<'_>) -> Result<Exit
         check_may_replace(arguments, &draft, &options.records, terminal).await?;
     }
     let overwrites = exists || arguments.force;
+    mention_privacy(arguments, &draft, terminal)?;
 
     let is_script = !terminal.is_interactive && !arguments.browser;
     if arguments.has_relative_names() || (is_script && options.records.is_empty()) {
@@ -242,6 +243,31 @@ async fn set_up(arguments: &Args, terminal: &TerminalSession<'_>) -> Result<Exit
         Box::pin(ask_remaining_questions(edit, start, overwrites, terminal)).await?
     };
     write_and_install(arguments, &choices, terminal).await
+}
+
+/// Says who will learn the address, while the user can still cancel. A user who has chosen the
+/// sources or `privacy` already knows.
+fn mention_privacy(
+    arguments: &Args,
+    draft: &ConfigDraft,
+    terminal: &TerminalSession<'_>,
+) -> Result<(), EditError> {
+    let settings = draft.settings_without_secrets()?;
+    if settings.general.privacy.origin != Origin::Default || settings.pool.origin != Origin::Default
+    {
+        return Ok(());
+    }
+
+    // A container's first start has no command line for `init`.
+    let choice = if arguments.starts_daemon {
+        "DYNFLARE_PRIVACY=provider-only"
+    } else {
+        "--privacy provider-only"
+    };
+    terminal.output.problem(&Problem::note(format!(
+        "public IP lookup services will see your address, unless you start with `{choice}`"
+    )));
+    Ok(())
 }
 
 /// Fails unless the existing file may be replaced. The setup in the browser always replaces it.

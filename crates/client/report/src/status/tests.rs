@@ -322,7 +322,7 @@ IPv4 203.0.113.7 · no \
 }
 
 #[test]
-fn names_the_lookups_between_the_checks_only_while_there_are_any() {
+fn only_the_verbose_status_names_the_lookups_between_the_checks_if_there_are_any() {
     let line = "\nbetween checks, Dynflare watches your IP address every 30 seconds";
     for (sentinel_interval, interval, is_named) in
         [(Some(30), 300, true), (Some(30), 30, false), (None, 300, false)]
@@ -330,7 +330,8 @@ fn names_the_lookups_between_the_checks_only_while_there_are_any() {
         let status = DaemonStatus { sentinel_interval, interval: Some(interval), ..everything() };
         let json = serde_json::to_string(&status).expect("the report can be serialized");
         let received = serde_json::from_str(&json).expect("the report can be parsed");
-        assert_eq!(text(&received, DetailLevel::All).ends_with(line), is_named);
+        assert_eq!(text(&received, DetailLevel::Verbose).ends_with(line), is_named);
+        assert!(!text(&received, DetailLevel::All).contains(line));
     }
 }
 

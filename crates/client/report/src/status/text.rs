@@ -65,7 +65,9 @@ pub fn status_blocks(status: &DaemonStatus, now: Timestamp, detail: DetailLevel)
     if !addresses.is_empty() {
         blocks.push(Block::Text(addresses));
     }
-    if let Some(interval) = status.watch_interval() {
+    if detail >= DetailLevel::Verbose
+        && let Some(interval) = status.watch_interval()
+    {
         let interval = format_wait(interval);
         let text = format!("between checks, Dynflare watches your IP address every {interval}");
         blocks.push(Block::Text(text));

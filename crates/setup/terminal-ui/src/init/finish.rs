@@ -13,7 +13,7 @@ use dynflare_cli_common::options::OutputFormat;
 use dynflare_cli_common::output::Output;
 use dynflare_cli_common::output_file::{self, FileMode, FileToWrite, WrittenFiles};
 use dynflare_cli_common::reader_files;
-use dynflare_config::{self as config, Origin, SecretsToRead};
+use dynflare_config::{self as config, SecretsToRead};
 use dynflare_edit::EditError;
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_edit::transaction::lock_for_saving;
@@ -27,9 +27,6 @@ use dynflare_net::interfaces::own_machine::link_address;
 use serde_json::json;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-
-const PRIVACY_NOTE: &str =
-    "Dynflare uses public IP lookup services, unless you set `privacy = \"provider-only\"`";
 
 /// The error for a file that already exists.
 pub(super) fn file_exists_error(path: &Path) -> EditError {
@@ -111,9 +108,6 @@ pub(super) async fn write(
         choices.edit.notes.iter().cloned().map(Problem::note).collect();
     name_notes.extend(Box::pin(choices.edit.write_shortened_ttls()).await);
     let mut notes = Vec::from_iter(missing_settings_warning(draft, &written));
-    if settings.general.privacy.origin == Origin::Default {
-        notes.push(Problem::note(PRIVACY_NOTE));
-    }
     if matches!(choices.start, StartMethod::Files(DeploymentKind::Cron)) {
         notes.extend(settings.cron_quota_warnings());
     }
