@@ -228,18 +228,19 @@ pub(crate) fn react(program: &str) -> Result<(), String> {
     page::update(&root()?.join("docs/performance.md"), &reaction::rows(&reactions))
 }
 
-/// Measures with an existing program how time and memory grow with the size, and updates the page.
+/// Measures with an existing program how time and memory grow with the size, and prints the
+/// figures.
 pub(crate) fn scale(program: &str, filter: &str) -> Result<(), String> {
     let results = scale::measure(Path::new(program), filter)?;
     println!("Measured on {}.\n\n{}", page::machine(), scale::section(&results));
-    page::update_last_table(&root()?.join("docs/performance.md"), &scale::rows(&results))
+    Ok(())
 }
 
-/// Compares the name server with others, and updates the page.
+/// Compares the name server with others, and prints the figures.
 pub(crate) fn dns() -> Result<(), String> {
     let mut measurements = dns::measure()?;
     println!("Measured on {}.\n\n{}", page::machine(), dns::section(&mut measurements));
-    page::update(&root()?.join("docs/performance.md"), &dns::rows(&mut measurements))
+    Ok(())
 }
 
 /// Measures with an existing program how many updates instances with a shared database process.

@@ -40,7 +40,7 @@ const USAGE: &str = "usage: cargo xtask COMMAND
   cluster PROGRAM
                   measure how many updates one and two instances of `dynflare serve` with a shared \
                       database process
-  dns             measure the embedded name server, BIND and Knot, and update docs/performance.md
+  dns             measure the embedded name server, BIND and Knot, and print the figures
   dns compare     send the same queries and updates to the embedded name server and BIND, and \
       explain the differences
   docs [--check]  write the generated pages, or list the outdated ones
@@ -76,8 +76,8 @@ const USAGE: &str = "usage: cargo xtask COMMAND
                   build the static program twice, in different folders, and compare the results
   scale PROGRAM [TEXT]
                   measure how time and memory grow with the number of records, zones and accounts, \
-                      and update
-                  docs/performance.md; with TEXT, only the rows that contain it
+                      and print
+                  the figures; with TEXT, only the rows that contain it
   set repository OWNER/NAME
                   change the repository on GitHub and the name of the image in all files
   set version VERSION

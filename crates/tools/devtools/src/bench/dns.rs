@@ -5,7 +5,6 @@
 //! with the server. The kernel reports the memory. For Dynflare, only the name server with its rate
 //! limiter is measured, built like the program.
 
-use crate::bench::page::PageRow;
 use crate::bench::root;
 use dynflare_testkit::folder::Folder;
 use std::fmt::Write as _;
@@ -43,13 +42,6 @@ impl MeasuredServer {
         }
     }
 }
-
-/// The titles of the rows on the page.
-pub(super) const ROWS: [&str; 3] = [
-    "Name server, answers per second",
-    "Name server, signed updates per second",
-    "Name server, memory with 100,000 names",
-];
 
 /// The measurements of one server.
 #[derive(Default)]
@@ -282,33 +274,6 @@ fn median(values: &mut [f64]) -> f64 {
     values.get(values.len() / 2).copied().unwrap_or_default()
 }
 
-/// The results for the page.
-pub(super) fn rows(found: &mut [Measurement; 3]) -> Vec<PageRow> {
-    let mut values = [const { Vec::new() }; 3];
-    for measurement in found {
-        values[0].push(thousands(median(&mut measurement.answers)));
-        values[1].push(thousands(median(&mut measurement.changes)));
-        values[2].push(format!("{} MB", (measurement.full_kib * 1024 + 500_000) / 1_000_000));
-    }
-    let row = |(title, values): (&str, Vec<String>)| {
-        PageRow::new(title, format!("{} (Knot: {}, BIND: {})", values[0], values[1], values[2]))
-    };
-    ROWS.into_iter().zip(values).map(row).collect()
-}
-
-/// A rounded number with commas: `21,456`.
-fn thousands(number: f64) -> String {
-    let digits = format!("{number:.0}");
-    let mut text = String::new();
-    for (index, digit) in digits.char_indices() {
-        if index > 0 && (digits.len() - index).is_multiple_of(3) {
-            text.push(',');
-        }
-        text.push(digit);
-    }
-    text
-}
-
 /// The measurements as Markdown.
 pub(super) fn section(found: &mut [Measurement; 3]) -> String {
     let mut text = format!(
@@ -334,14 +299,4 @@ pub(super) fn section(found: &mut [Measurement; 3]) -> String {
         .expect("writing to a string");
     }
     text
-}
-
-#[cfg(test)]
-mod tests {
-    use super::thousands;
-
-    #[test]
-    fn numbers_have_commas() {
-        assert_eq!([182.6, 1000.0, 1_234_567.0].map(thousands), ["183", "1,000", "1,234,567"]);
-    }
 }

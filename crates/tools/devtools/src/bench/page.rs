@@ -3,7 +3,9 @@
 
 use crate::bench::child::DurationStats;
 use crate::bench::probe::Probe;
-use crate::bench::{BenchOutcome, REQUEST_LIMIT, ROUND_TRIP};
+use crate::bench::{
+    BenchCase, BenchOutcome, BenchRecords, REMOTE_CASES, REQUEST_LIMIT, ROUND_TRIP,
+};
 use std::fmt::Write as _;
 use std::path::Path;
 use std::time::Duration;
@@ -29,22 +31,23 @@ impl PageRow {
     pub(super) fn new(title: impl Into<String>, result: String) -> Self {
         Self { title: title.into(), result }
     }
-
-    /// Adds a cell before the result.
-    pub(super) fn after(self, cell: &str) -> Self {
-        Self { result: [cell, &self.result].join(SEPARATOR), ..self }
-    }
 }
 
 /// The results of single runs for the page.
 pub(super) fn rows(remote: &[BenchOutcome], local: &[BenchOutcome], size: u64) -> Vec<PageRow> {
-    let run = |outcome: &BenchOutcome| {
-        PageRow::new(run_row(outcome.title), milliseconds(outcome.wall().median))
-    };
+    let listed = REMOTE_CASES.iter().zip(remote).filter(|(case, _)| is_on_page(case));
+    let runs = listed.map(|(case, outcome)| {
+        PageRow::new(run_row(case.title), milliseconds(outcome.wall().median))
+    });
     let cpu = local.first().map(|outcome| PageRow::new(CPU_ROW, fine(outcome.cpu().median)));
     let megabytes = format!("{}.{} MB", size / 1_000_000, size / 100_000 % 10);
 
-    remote.iter().map(run).chain(cpu).chain([PageRow::new(SIZE_ROW, megabytes)]).collect()
+    runs.chain(cpu).chain([PageRow::new(SIZE_ROW, megabytes)]).collect()
+}
+
+/// Few users set `zone_id`, so these cases are only printed.
+fn is_on_page(case: &BenchCase) -> bool {
+    case.records != BenchRecords::OneWithZoneId
 }
 
 fn run_row(title: &str) -> String {
@@ -134,33 +137,13 @@ pub(super) fn machine() -> String {
 
 /// Writes results into their rows of the page.
 pub(super) fn update(path: &Path, rows: &[PageRow]) -> Result<(), String> {
-    edit(path, rows, with_result)
-}
-
-/// Writes results into the table at the end of the page, which only lists the cases that have been
-/// measured.
-pub(super) fn update_last_table(path: &Path, rows: &[PageRow]) -> Result<(), String> {
-    edit(path, rows, |page, row| Some(with_row(page, row)))
-}
-
-fn edit(
-    path: &Path,
-    rows: &[PageRow],
-    apply: fn(&str, &PageRow) -> Option<String>,
-) -> Result<(), String> {
     let describe_error = |error| format!("{}: {error}", path.display());
     let mut page = std::fs::read_to_string(path).map_err(describe_error)?;
     for row in rows {
-        let updated = apply(&page, row);
-        page = updated
+        page = with_result(&page, row)
             .ok_or_else(|| format!("{}: there is no row `{}`", path.display(), row.title))?;
     }
     std::fs::write(path, page).map_err(describe_error)
-}
-
-/// Replaces the result of one row, or appends the row to the page.
-fn with_row(page: &str, row: &PageRow) -> String {
-    with_result(page, row).unwrap_or_else(|| format!("{page}| {} | {} |\n", row.title, row.result))
 }
 
 /// Replaces the result of one row. Returns `None` if there is no such row.
@@ -174,18 +157,17 @@ fn with_result(page: &str, row: &PageRow) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{REMOTE_CASES, dns, home, reaction, root, scale, traffic};
-    use super::{CPU_ROW, PageRow, SIZE_ROW, run_row, with_result, with_row};
-    use std::collections::BTreeSet;
+    use super::super::{REMOTE_CASES, home, reaction, root, traffic};
+    use super::{CPU_ROW, PageRow, SIZE_ROW, is_on_page, run_row, with_result};
 
     #[test]
     fn the_page_has_a_row_for_every_result() {
         let path = root().expect("the repository has a root").join("docs/performance.md");
         let page = std::fs::read_to_string(path).expect("the page exists");
-        let runs = REMOTE_CASES.iter().map(|case| run_row(case.title));
+        let runs = REMOTE_CASES.iter().filter(|case| is_on_page(case));
+        let runs = runs.map(|case| run_row(case.title));
         let others = [CPU_ROW, SIZE_ROW, home::ROW]
             .into_iter()
-            .chain(dns::ROWS)
             .chain(traffic::CASES.map(|case| case.title))
             .chain(reaction::titles());
         for title in runs.chain(others.map(str::to_owned)) {
@@ -195,16 +177,5 @@ mod tests {
                 "{title}"
             );
         }
-
-        let mut page = page;
-        for title in scale::titles() {
-            page = with_row(&page, &PageRow::new(title, "large".to_owned()).after("small"));
-        }
-        let (_, last_table) = page.rsplit_once("--:|\n").expect("the page has a table");
-        let rows: BTreeSet<String> = last_table.lines().map(str::to_owned).collect();
-        assert_eq!(
-            rows,
-            scale::titles().map(|title| format!("| {title} | small | large |")).collect()
-        );
     }
 }

@@ -6,7 +6,7 @@ mod inputs;
 mod name_server;
 
 use crate::bench::child::{self, RunEnd, RunMeasurement};
-use crate::bench::page::{self, PageRow};
+use crate::bench::page;
 use accounts::BenchAccounts;
 use dynflare_testkit::folder::Folder;
 pub(crate) use name_server::confirm_for_parent;
@@ -252,20 +252,6 @@ impl Scaling {
             page::verdict(self.meets_targets())
         )
     }
-}
-
-/// The titles of all cases.
-#[cfg(test)]
-pub(super) fn titles() -> impl Iterator<Item = &'static str> {
-    CASES.iter().map(|case| case.title)
-}
-
-/// The results for the page, with a cell for each size.
-pub(super) fn rows(results: &[Scaling]) -> Vec<PageRow> {
-    let row = |scaling: &Scaling| {
-        PageRow::new(scaling.title, scaling.large.text()).after(&scaling.small.text())
-    };
-    results.iter().map(row).collect()
 }
 
 /// The results as Markdown.
