@@ -14,6 +14,7 @@ mod general_options;
 mod limits;
 #[cfg(unix)]
 mod ordinary_input;
+mod original_wishes;
 mod providers;
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 mod sandbox;

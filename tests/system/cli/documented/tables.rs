@@ -40,6 +40,13 @@ pub(crate) const FILLED: &[(&str, &str)] = &[
 /// and the test that runs it, with a part of its text. Their arguments are checked nevertheless.
 pub(crate) const ELSEWHERE: &[(&str, &str, &str, &str, &str)] = &[
     (
+        "docs/guide/original-wishes.md",
+        "",
+        "it needs other servers",
+        "tests/system/cli/original_wishes.rs",
+        "fn every_example_has_a_test",
+    ),
+    (
         "docs/guide/service.md",
         "CLOUDFLARE_API_KEY=… CLOUDFLARE_API_SECRET=… ",
         "it needs a global API key",
@@ -135,7 +142,7 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str, &str, &str)] = &[
         "dynflare serve --echo --connect-back",
         "it is a daemon",
         REACH,
-        "recipes(\"Test from outside\")",
+        "blocks(SOURCES_REFERENCE, \"Your own server\")",
     ),
     ("", "dynflare init$", "it is interactive", "tests/system/tasks/init.rs", "conversation.py"),
     (
@@ -250,20 +257,11 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str, &str, &str)] = &[
 pub(crate) const FOREIGN: &[Foreign] = &[
     ("docs/development/systems.md", "printf '#!/bin/sh", CROSS, OTHER_SYSTEMS),
     ("docs/development/systems.md", "export CC_aarch64_apple_darwin=", CROSS, OTHER_SYSTEMS),
-    ("docs/guide/reach.md", "ssh-keygen ", "it writes to the system", None),
-    ("docs/guide/reach.md", "chown dynflare ", "it writes to the system", None),
-    ("docs/guide/reach.md", "ssh-keyscan ", "it needs the reader's server", None),
     ("", "git clone ", DOWNLOAD, None),
     ("", "install -m 755 target/quick/dynflare /usr/local/bin/$", "it writes to the system", None),
     (
-        "",
-        "install -m 755 target/release/dynflare /usr/local/bin/$",
-        "it writes to the system",
-        None,
-    ),
-    (
         "docs/guide/installation.md",
-        "apt install \"$(cargo xtask package deb target/release/dynflare target)\"$",
+        "apt install \"$(cargo xtask package deb target/quick/dynflare target)\"$",
         "it installs a package",
         Some(("tests/system/service/packages.rs", "dpkg")),
     ),
@@ -284,7 +282,7 @@ pub(crate) const FOREIGN: &[Foreign] = &[
     ),
     (
         "docs/guide/installation.md",
-        "dnf install \"$(cargo xtask package rpm target/release/dynflare target)\"$",
+        "dnf install \"$(cargo xtask package rpm target/quick/dynflare target)\"$",
         "it installs a package",
         Some(("tests/system/service/packages.rs", "rpm")),
     ),

@@ -9,6 +9,7 @@ use std::net::TcpListener;
 use std::time::Duration;
 
 const GUIDE: &str = include_str!("../../../../docs/guide/reach.md");
+const SOURCES_REFERENCE: &str = include_str!("../../../../docs/reference/sources.md");
 
 /// What the guide asks users to set in their router: a forwarding for IPv4, and a rule for the
 /// second half of the IPv6 address.
@@ -18,11 +19,15 @@ const OPEN_THE_PORT: &str = "\
     nft insert rule inet filter forward 'ip6 daddr & ::ffff:ffff:ffff:ffff == ::50 tcp dport 443 \
         accept'";
 
-/// The code blocks of a section, without their first line.
+/// The code blocks of a section of the guide, without their first line.
 fn recipes(heading: &str) -> Vec<&'static str> {
-    let section = GUIDE
-        .split("\n## ")
-        .find(|section| section.starts_with(heading))
+    blocks(GUIDE, heading)
+}
+
+fn blocks(page: &'static str, heading: &str) -> Vec<&'static str> {
+    let section = page
+        .split("\n#")
+        .find(|section| section.trim_start_matches(['#', ' ']).starts_with(heading))
         .expect("the heading exists");
     section
         .split("```")
@@ -54,10 +59,16 @@ fn the_own_server_confirms_the_port_forwarding_and_the_ipv6_firewall_rule() {
         let text = text.replace("/etc/dynflare/echo.key", &site.file("echo.key", KEY));
         text.replace("dynflare serve", &format!("exec env -i '{BINARY}' serve"))
     };
-    let [_, command, config] = recipes("Test from outside")[..] else { panic!("three blocks") };
+    let [command, table] = blocks(SOURCES_REFERENCE, "Your own server")[..] else {
+        panic!("two blocks")
+    };
     let server = site.lab.spawn_in(LabHost::INTERNET, &["sh", "-c", &adapt(command)]);
     server.logs_blocking("listening on");
-    let config = site.file("guide.toml", &adapt(config));
+    let config = format!(
+        "version = 1\nrecords = ['home.example.org']\n\
+         providers.cloudflare.token = 'file:cloudflare-token'\n{table}"
+    );
+    let config = site.file("guide.toml", &adapt(&config));
     let arguments = [
         "doctor",
         "home.example.org:443",

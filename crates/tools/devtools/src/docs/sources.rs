@@ -96,12 +96,12 @@ separated by `&`:
 |---|---|
 | `prefix=2001:db8::/32` | only use addresses in this network; can be repeated |
 | `temporary=allow` | also use temporary addresses |
-| `all` | publish all addresses; set `quorum = 1`, too |
+| `all` | publish all addresses; in `pool`, this must be the only source |
 
 ### Tunnel
 
 Dynflare sends itself a request through a tunnel, and the tunnel's server reports where the request came from. There is
-[a complete example with `ssh -R`](../guide/reach.md#find-your-address-through-an-ssh-tunnel).
+[a complete example with `ssh -R`](../guide/original-wishes.md#find-your-address-through-a-tunnel).
 
 | form | tunnel |
 |---|---|
@@ -112,7 +112,22 @@ Dynflare sends itself a request through a tunnel, and the tunnel's server report
 ### Your own server
 
 `echo:https://ip.example.org` asks a machine on which `dynflare serve --echo` runs. If its answers are signed, they can be
-the only source, with `quorum = 1`. Set `public_key` or `key` for this.
+the only source. Set `public_key` or `key` for this.
+
+Such a server can also test your TCP ports from outside for `doctor`. Create a key with `dynflare serve --new-key hmac-sha256`, and save
+the second line of the output as `/etc/dynflare/echo.key` on both machines. On the server, run:
+
+```sh
+dynflare serve --echo --connect-back --key file:/etc/dynflare/echo.key --listen '[::]:8053'
+```
+
+A [complete server](serve.md) needs `echo_key` and `connect_back = true` instead. At home, add this table, which need not be in `pool`:
+
+```toml
+[sources.vps]
+spec = "echo:http://vps.example.org:8053"
+key = "file:/etc/dynflare/echo.key"
+```
 
 ### Fixed address, file or program
 
