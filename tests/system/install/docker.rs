@@ -121,7 +121,7 @@ impl Host {
     /// Stands in for `git clone`, and for the download of Rust's image.
     fn replace_image_by_clone(&self, folder: &str) {
         self.docker.succeed(&format!(
-            "docker rmi dynflare; docker tag builder rust:1; mkdir {folder}; tar -cC '{ROOT}' \
+            "docker rmi dynflare; docker tag builder rust:1.100; mkdir {folder}; tar -cC '{ROOT}' \
              .dockerignore Cargo.toml compose.yaml etc/container src | tar -xC {folder}"
         ));
     }

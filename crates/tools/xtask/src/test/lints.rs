@@ -59,6 +59,7 @@ mod tests {
 
         let read = |path| std::fs::read_to_string(root().join(path)).expect(path);
         assert!(read(".github/in-container.sh").contains(&format!("/rust:{CI_RUST}-")));
+        assert!(read("etc/container/Containerfile").contains(&format!("/rust:{CI_RUST}\n")));
         assert!(read(".ci/run").contains("TEST_LINTS=always"));
     }
 }
