@@ -142,8 +142,6 @@ fn command_advice(word: &str, path: &str) -> Option<&'static str> {
              would change"
         }
         "daemon" | "watch" => KEEP_RUNNING,
-        // The units of version 0.1.0 run this, and the error appears in their log.
-        "refresh" if path == "service" => "`sudo dynflare service install` upgrades the service",
         "once" | "sync" | "refresh" | "apply" => UPDATE_ONCE,
         "reload" => {
             "Dynflare loads a changed configuration by itself; `dynflare kick` starts an update \

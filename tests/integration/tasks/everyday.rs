@@ -248,7 +248,6 @@ async fn the_help_is_short_and_guesses_lead_to_the_right_command() {
         ("uninstall", "dynflare service uninstall"),
         ("delete nas.example.org", "dynflare remove"),
         ("upgrade", "dynflare service install"),
-        ("service refresh", "dynflare service install"),
         ("service restart", "dynflare service install"),
     ] {
         let ran = run(line).await.exits(2);
