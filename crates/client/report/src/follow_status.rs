@@ -55,9 +55,9 @@ impl FollowStatus {
         }
     }
 
-    /// The sentence, if the setting is on. A daemon of version 0.12 does not send one.
+    /// The sentence, if the setting is on.
     pub fn sentence(&self) -> Option<&str> {
-        self.unlisted_note.as_deref().or(self.updates_unlisted.then_some(ALL_FOLLOW))
+        self.unlisted_note.as_deref()
     }
 }
 

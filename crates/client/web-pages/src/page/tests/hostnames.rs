@@ -1,6 +1,8 @@
 //! Tests of the table of hostnames, and of what the page says while updates fail.
 
 use super::*;
+use dynflare_config::following::FollowEffect;
+use dynflare_core::saved_state::SavedState;
 use dynflare_core::saved_state::dns_finding::DnsObstacle;
 use dynflare_messages::explanation::Explanation;
 use dynflare_messages::hint::{Hint, HintAction};
@@ -160,7 +162,7 @@ fn a_mere_warning_has_no_button_to_try_again() {
 
 #[test]
 fn one_sentence_says_that_unlisted_hostnames_follow() {
-    let following = FollowStatus { updates_unlisted: true, ..FollowStatus::default() };
+    let following = FollowStatus::new(FollowEffect::Active, None, &SavedState::default());
     let status = DaemonStatus { following, ..checked(vec![up_to_date("a")]) };
     assert_eq!(shown(&status, &[]).matches("Unlisted hostnames at Cloudflare follow").count(), 1);
 }
