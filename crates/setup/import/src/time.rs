@@ -3,8 +3,9 @@
 use crate::draft::{ImportDraft, TIME_SETTINGS};
 use crate::script::has_times;
 use crate::shell::ShellWord;
-use crate::text::{has_word, split_pair};
+use crate::text::split_pair;
 use crate::tree::NamedScalar;
+use dynflare_config::calendar::is_cron_expression;
 use dynflare_net::text::quantity::{parse_duration, show_duration};
 use itertools::Itertools as _;
 use std::time::Duration;
@@ -13,15 +14,6 @@ use std::time::Duration;
 const MIN_INTERVAL: u64 = 10;
 /// The longest interval: a week.
 const MAX_INTERVAL: u64 = 7 * 24 * 60 * 60;
-
-/// The largest number in each field of a cron expression, and the names that it can contain.
-const CRON_FIELDS: [(u32, &str); 5] = [
-    (59, ""),
-    (23, ""),
-    (31, ""),
-    (12, "jan feb mar apr may jun jul aug sep oct nov dec"),
-    (7, "sun mon tue wed thu fri sat"),
-];
 
 /// Parses a number of seconds: `300`, `300.0`, `5m`, `1h30m`, `2 minutes`, `500ms` (rounded up). A
 /// number without a unit that is too large for the type becomes the largest one.
@@ -198,15 +190,14 @@ impl ImportDraft {
         }
 
         let fields = fields.split_whitespace().collect_vec();
-        if fields.len() != 5
-            || !fields.iter().zip(CRON_FIELDS).all(|(field, row)| is_cron_field(field, row))
-        {
+        let expression = fields.join(" ").replace('?', "*");
+        if fields.len() != 5 || !is_cron_expression(&expression) {
             return self.report_ignored(scalar, "expected a cron expression with five fields");
         }
 
         match interval_minutes(&fields) {
             Some(minutes) => self.set_interval(Some(minutes * 60), scalar),
-            None => self.set("schedule", fields.join(" ").replace('?', "*"), scalar),
+            None => self.set("schedule", expression, scalar),
         }
     }
 }
@@ -216,15 +207,6 @@ fn interval_minutes(fields: &[&str]) -> Option<u64> {
     let [minute_field, "*", "*", "*", "*"] = fields else { return None };
     let minutes = minute_field.strip_prefix("*/")?.parse().ok()?;
     60_u64.is_multiple_of(minutes).then_some(minutes)
-}
-
-/// Whether a field of a cron expression contains only valid numbers and names.
-fn is_cron_field(field: &str, (max, names): (u32, &str)) -> bool {
-    let is_valid = |word: &str| match word.parse::<u32>() {
-        Ok(number) => number <= max,
-        Err(_) => word == "*" || word == "?" || has_word(names, word),
-    };
-    field.to_ascii_lowercase().split(['/', ',', '-']).all(is_valid)
 }
 
 #[cfg(test)]
@@ -263,21 +245,6 @@ mod tests {
         }
         for (seconds, expected) in [(300, "5m"), (90, "90s"), (86_400, "1d"), (7_200, "2h")] {
             assert_eq!(format_duration(seconds), expected);
-        }
-    }
-
-    #[test]
-    fn rejects_cron_fields_that_are_out_of_range() {
-        let is_valid = |text: &str| {
-            text.split(' ').zip(CRON_FIELDS).all(|(field, row)| is_cron_field(field, row))
-        };
-        for text in ["*/5 * * * *", "0 0-6/2,12 ? JAN-mar mon,7", "59 23 31 12 0"] {
-            assert!(is_valid(text), "{text}");
-        }
-        for text in
-            ["60 * * * *", "* 24 * * *", "* * curl * *", "* jan * * *", "* * * * ,", "-5 * * * *"]
-        {
-            assert!(!is_valid(text), "{text}");
         }
     }
 }

@@ -5,7 +5,7 @@
 
 mod cron;
 
-pub use cron::{CronSchedule, ScheduleTimeZone};
+pub use cron::{CronSchedule, ScheduleTimeZone, is_cron_expression};
 
 use dynflare_core::Timestamp;
 use dynflare_core::scheduler::{CalendarSchedule, LATE, RegularSchedule};

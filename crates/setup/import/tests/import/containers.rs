@@ -448,6 +448,29 @@ fn favonias_schedule_is_no_sign_of_timothymiller() {
     assert!(records(&imported)[0].contains("proxied=true"));
 }
 
+fn import_schedule(schedule: &str) -> String {
+    configuration(&one(&format!("CF_API_TOKEN=t\nDOMAINS=a.example.org\nUPDATE_CRON={schedule}")))
+}
+
+#[test]
+fn keeps_the_schedules_that_dynflare_can_run() {
+    for schedule in ["0/5 * * * *", "0 0-6/2,12 * JAN-mar mon,7", "59 23 31 12 0", "0 0 L * *"] {
+        let text = import_schedule(schedule);
+        assert!(text.contains(&format!("\nschedule = \"{schedule}\"")), "{text}");
+    }
+    assert!(import_schedule("0 3 ? * *").contains("\nschedule = \"0 3 * * *\""));
+}
+
+#[test]
+fn leaves_out_the_schedules_that_dynflare_would_refuse() {
+    for schedule in
+        ["60 * * * *", "* 24 * * *", "* * curl * *", "* jan * * *", "-5 * * * *", "*/0 * * * *"]
+    {
+        let text = import_schedule(schedule);
+        assert!(!text.contains("\nschedule = ") && !text.contains("\ninterval = "), "{text}");
+    }
+}
+
 #[test]
 fn cloudflares_token_alone_selects_no_client() {
     let file = [("traefik.env", b"CLOUDFLARE_API_TOKEN=t\nEMAIL=a@example.org".as_slice())];

@@ -106,9 +106,15 @@ impl CalendarSchedule for CronSchedule {
     }
 }
 
+/// Whether a text has the syntax of a cron expression.
+pub fn is_cron_expression(text: &str) -> bool {
+    parse_expression(text).is_some()
+}
+
+/// Also accepts a step after a single number, such as `0/5`, as the schedules of other clients do.
 fn parse_expression(text: &str) -> Option<Cron> {
-    let parser = CronParser::builder().seconds(Seconds::Disallowed).year(Year::Disallowed).build();
-    parser.parse(text).ok()
+    let parser = CronParser::builder().seconds(Seconds::Disallowed).year(Year::Disallowed);
+    parser.sloppy_ranges(true).build().parse(text).ok()
 }
 
 /// Finds the invalid field of an expression: the first one that is invalid together with `*` in all
@@ -137,7 +143,7 @@ fn schedule_error(text: &str) -> ScheduleError {
     for (index, (name, range)) in FIELDS.iter().enumerate() {
         let mut probe = ["*"; FIELDS.len()];
         probe[index] = fields[index];
-        if parse_expression(&probe.join(" ")).is_none() {
+        if !is_cron_expression(&probe.join(" ")) {
             let message = format!("expected {range} for the {name}, found `{}`", fields[index]);
             return ScheduleError { message, at: at(fields[index]), hint: SYNTAX_HINT };
         }

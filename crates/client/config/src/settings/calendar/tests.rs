@@ -140,6 +140,14 @@ fn an_error_contains_the_position_of_the_invalid_field() {
 }
 
 #[test]
+fn a_step_after_a_single_number_continues_to_the_end_of_the_field() {
+    let minutes = |text| within(&times(text, "UTC"), SPRING, HOUR);
+
+    assert_eq!(minutes("0/5 * * * *"), minutes("*/5 * * * *"));
+    assert_eq!(minutes("10/20 * * * *"), [10 * MINUTE, 30 * MINUTE, 50 * MINUTE]);
+}
+
+#[test]
 fn accepts_keywords_and_names() {
     assert_eq!(within(&times("@hourly", "UTC"), SPRING, 3 * HOUR), [HOUR, 2 * HOUR, 3 * HOUR]);
     // 2026-03-29 is a Sunday.
