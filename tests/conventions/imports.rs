@@ -162,6 +162,28 @@ fn the_files_for_update_urls_only_use_earlier_steps_and_form_no_cycle() {
 }
 
 #[test]
+fn the_files_of_the_admission_form_no_cycle() {
+    const FOLDER: &str = "crates/client/engine/src/round/readable/admission";
+    let parent = ["round", "readable", "admission"].map(str::to_owned);
+
+    let mut found = BTreeMap::new();
+    for (path, text) in files(FOLDER, "rs") {
+        let module = path[FOLDER.len() + 1..].trim_end_matches(".rs");
+        let code = text.parse().unwrap_or_else(|error| panic!("{path}: {error}"));
+        let mut paths = BTreeSet::new();
+        find_paths(code, &[module.to_owned()], None, &mut paths);
+
+        for used in paths.iter().filter_map(|used| used.strip_prefix(&parent)?.first()) {
+            found.insert((module.to_owned(), used.clone()), path.clone());
+        }
+    }
+    assert!(found.len() > 15, "only {} dependencies were found", found.len());
+
+    keep_cycles(&mut found);
+    assert!(found.is_empty(), "some of these files import each other: {:#?}", found.keys());
+}
+
+#[test]
 fn every_form_of_a_dependency_is_found() {
     let uses_b = |code: &str| {
         let files = [

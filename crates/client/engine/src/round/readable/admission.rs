@@ -15,6 +15,7 @@ mod facts;
 mod listed_aliases;
 pub(super) mod omissions;
 mod other_zones;
+mod own_records;
 mod planned_records;
 mod proxy;
 mod unwritten;
@@ -34,6 +35,7 @@ use dynflare_core::decision::admission::{
 use dynflare_core::record::zone::PlannedAddresses;
 use existing_names::ExistingNames;
 pub(super) use facts::RecordHistories;
+pub(super) use own_records::may_be_omitted;
 use proxy::ZoneProxy;
 use std::mem::take;
 use unwritten::UnwrittenRecords;

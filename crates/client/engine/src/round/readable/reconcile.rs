@@ -10,7 +10,7 @@ use crate::round::desired::target::RecordTarget;
 use crate::round::desired::waiting_records::WaitingRecords;
 use crate::round::managed_record::ManagedRecord;
 use crate::round::readable::admission::{
-    AdmittedRecords, RecordHistories, ZoneAdmission, omissions,
+    AdmittedRecords, RecordHistories, ZoneAdmission, may_be_omitted, omissions,
 };
 use crate::round::readable::attempt::{PendingRecord, UpdateAttempt};
 use crate::round::readable::decisions::{DecisionPurpose, decide};
@@ -238,8 +238,8 @@ fn keys_to_read(zone: &ReadableZone, records: &[RoundRecord]) -> Vec<RrSetKey> {
         // Cloudflare returns them in one response.
         let may_be_proxied =
             zone.has_attribute(AttributeKind::Proxied) && record.key().rtype.is_address();
-        let may_belong_to_others = record.template.takeover() == TakeoverPolicy::Forbidden
-            || omissions::may_be_omitted(*record);
+        let may_belong_to_others =
+            record.template.takeover() == TakeoverPolicy::Forbidden || may_be_omitted(*record);
         if may_be_proxied || may_belong_to_others {
             for family in Family::BOTH {
                 keys.insert(RrSetKey { name: record.name().clone(), rtype: family.into() });

@@ -3,7 +3,7 @@
 
 use crate::event::{AppFinding, ProviderFacts, RecordEvent};
 use crate::round::readable::admission::addresses::NameAddresses;
-use crate::round::readable::admission::existing_names::listed_records;
+use crate::round::readable::admission::own_records::listed_records;
 use crate::round::readable::existing_records::ExistingRecords;
 use crate::round::readable::saved_results;
 use crate::round::readable::zone::ReadableZone;

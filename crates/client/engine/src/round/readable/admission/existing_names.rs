@@ -4,18 +4,16 @@
 //! exist, a check needs nothing but the usual listing.
 
 use crate::round::readable::admission::apps::{is_running_app, rules};
-use crate::round::readable::admission::omissions::may_be_omitted;
+use crate::round::readable::admission::own_records::{alias_key, listed_records};
 use crate::round::readable::admission::wildcards::{self, WildcardsByName};
 use crate::round::readable::existing_records::ExistingRecords;
 use crate::round::readable::zone::ReadableZone;
 use crate::round::record::RoundRecord;
 use dynflare_core::decision::admission::WildcardFact;
-use dynflare_core::desired::TakeoverPolicy;
 use dynflare_core::desired::app_rules::ExistingNamePolicy;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
-use dynflare_core::record::zone::answering_keys;
-use dynflare_core::record::{Record, RecordType, RrSetKey};
+use dynflare_core::record::Record;
 use dynflare_provider::RrSetAdapter;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -109,35 +107,6 @@ async fn read_own_records<'a>(
         }
     }
     own_records
-}
-
-/// The alias and the addresses that the listing shows for the hostname of a record.
-pub(super) fn listed_records(
-    zone: &ReadableZone,
-    listing: &ExistingRecords,
-    record: RoundRecord,
-) -> Result<Vec<Record>, Fault> {
-    if let Err(fault) = listing.observed(record.key()) {
-        let alias = zone.blocking_alias(record.key(), &fault);
-        return alias.map(|alias| vec![alias]).ok_or(fault);
-    }
-
-    let of_own_family =
-        zone.records_in(listing, &[alias_key(record.name()), record.key().clone()])?;
-    let of_both_families = zone.records_in(listing, &answering_keys(record.name()));
-
-    // A failure of the other family must not keep an existing record from its update.
-    let needs_other_family =
-        record.template.takeover() == TakeoverPolicy::Forbidden || may_be_omitted(record);
-    if needs_other_family && of_own_family.is_empty() {
-        of_both_families
-    } else {
-        Ok(of_both_families.unwrap_or(of_own_family))
-    }
-}
-
-fn alias_key(name: &DomainName) -> RrSetKey {
-    RrSetKey { name: name.clone(), rtype: RecordType::Cname }
 }
 
 fn names_without_records<'a>(own_records: &OwnRecords<'a>) -> BTreeSet<&'a DomainName> {

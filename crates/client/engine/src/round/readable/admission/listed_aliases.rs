@@ -3,8 +3,8 @@
 
 use crate::event::{RecordEvent, RecordOutcome};
 use crate::round::managed_record::ManagedRecord;
-use crate::round::readable::admission::existing_names::listed_records;
 use crate::round::readable::admission::facts::is_omitted;
+use crate::round::readable::admission::own_records::listed_records;
 use crate::round::readable::existing_records::ExistingRecords;
 use crate::round::readable::zone::ReadableZone;
 use crate::round::readable::zone_lookup::ZoneFinder;

@@ -3,19 +3,12 @@
 //! Its vote still takes place, so that the user can get a note once the machine has that version.
 //! Until then, the record is skipped like any other without an address (`desired/absence.rs`).
 
-use crate::round::readable::admission::existing_names::listed_records;
 use crate::round::readable::admission::facts::{RecordHistories, may_get_address_record};
+use crate::round::readable::admission::own_records::listed_records;
 use crate::round::readable::existing_records::ExistingRecords;
 use crate::round::readable::zone::ReadableZone;
 use crate::round::record::RoundRecord;
 use dynflare_core::decision::admission::{Admission, HostnameFacts, ProxyFacts, admit};
-
-/// Whether a record can be left out at all. Only then must the other type be read too.
-pub(crate) fn may_be_omitted(record: RoundRecord) -> bool {
-    record.has_automatic_types
-        && record.other_family_key().is_some()
-        && !record.state().was_published(&record.account_rrset_key())
-}
 
 /// Asks which records are left out whatever their addresses are. The hostname's other record must
 /// know that as soon as its own detection ends, because a missing address is then a failure.
