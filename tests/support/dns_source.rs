@@ -5,7 +5,7 @@ use dynflare_core::quorum::Opinion;
 use dynflare_net::{ConnectionRoute, Network, NetworkSettings};
 use dynflare_source::{AddressFilters, AnswerDetails, Source, SourceError, SourceQuestion};
 use dynflare_testkit::tls::CertificateAuthority;
-use std::sync::Mutex;
+use parking_lot::Mutex;
 use std::time::Duration;
 
 pub(crate) fn question<'a>(

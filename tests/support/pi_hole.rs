@@ -2,9 +2,10 @@
 
 use crate::support::lab::Lab;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
+use parking_lot::Mutex;
 use serde_json::json;
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 /// A Pi-hole that counts its sessions.
 pub(crate) struct PiHole {
@@ -24,7 +25,7 @@ impl PiHole {
         let state = Arc::new(Mutex::new(State::default()));
         let shared = Arc::clone(&state);
         let server = TestHttpServer::http(handler(move |request| {
-            let mut state = shared.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut state = shared.lock();
             let id = request
                 .headers()
                 .get("x-ftl-sid")
@@ -72,7 +73,7 @@ impl PiHole {
 
     /// The numbers of sessions that were started and that are still open. Starts a new count.
     pub(crate) fn take_sessions(&self) -> (usize, usize) {
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.lock();
         (std::mem::take(&mut state.started), state.open.len())
     }
 }

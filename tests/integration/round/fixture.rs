@@ -32,9 +32,10 @@ use dynflare_provider::{
 };
 use dynflare_report::event::RecordOutcome;
 use dynflare_source::{AddressFilters, Engine, Source, SourceError, SourceQuestion};
+use parking_lot::{Mutex, MutexGuard};
 use std::collections::BTreeMap;
 use std::future::pending;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::sleep;
 
@@ -114,8 +115,8 @@ impl Account {
         contents
     }
 
-    pub(crate) fn held(&self) -> std::sync::MutexGuard<'_, Held> {
-        self.0.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
+    pub(crate) fn held(&self) -> MutexGuard<'_, Held> {
+        self.0.lock()
     }
 
     fn behaviour(&self, what: &str) -> Write {
@@ -318,7 +319,7 @@ impl Engine for Scripted {
                 Ok(Opinion::Address(text.parse().expect("an address")))
             }
             Says::Both(text, other) => {
-                question.details.lock().expect("not poisoned").additional_addresses =
+                question.details.lock().additional_addresses =
                     vec![other.parse().expect("an address")];
                 Ok(Opinion::Address(text.parse().expect("an address")))
             }

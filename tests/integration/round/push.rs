@@ -25,7 +25,8 @@ use dynflare_provider::push::{
 };
 use dynflare_report::cause;
 use dynflare_report::event::KnowledgeOrigin;
-use std::sync::{Arc, Mutex, PoisonError};
+use parking_lot::Mutex;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -56,7 +57,7 @@ struct Scripted {
 impl Scripted {
     /// Returns the requests since the last call, each as a list of its updates.
     fn calls(&self) -> Vec<String> {
-        std::mem::take(&mut self.calls.lock().unwrap_or_else(PoisonError::into_inner))
+        std::mem::take(&mut self.calls.lock())
     }
 
     fn doing(&self, does: Does) -> Self {
@@ -101,7 +102,7 @@ impl PushAdapter for Scripted {
             )
         };
         let call = steps.iter().map(step).collect::<Vec<String>>().join(" ");
-        self.calls.lock().unwrap_or_else(PoisonError::into_inner).push(call);
+        self.calls.lock().push(call);
         match self.does {
             Does::Takes => steps.iter().map(|_| Ok(PushOutcome::Updated)).collect(),
             Does::Panics => panic!("planted in a push"),

@@ -6,7 +6,8 @@ use dynflare_core::record::{AccountRrSetKey, RecordType};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::state::StateStore;
 use dynflare_net::BoxFuture;
-use std::sync::{Arc, Mutex, PoisonError};
+use parking_lot::Mutex;
+use std::sync::Arc;
 
 const HOME: &str = "home.example.org";
 
@@ -24,7 +25,7 @@ impl Noting {
 
     /// For each saved state: the number of writes and the managed values.
     fn states(&self) -> Vec<(usize, Vec<String>)> {
-        let states = self.states.lock().unwrap_or_else(PoisonError::into_inner);
+        let states = self.states.lock();
         states
             .iter()
             .map(|(written, saved_state)| (*written, saved_state.managed_values(&place())))
@@ -35,7 +36,7 @@ impl Noting {
 impl StateStore for Noting {
     fn save(&self, saved_state: SavedState) -> BoxFuture<'_, ()> {
         let written = self.account.held().written;
-        self.states.lock().unwrap_or_else(PoisonError::into_inner).push((written, saved_state));
+        self.states.lock().push((written, saved_state));
         Box::pin(std::future::ready(()))
     }
 }
@@ -135,7 +136,7 @@ async fn records_with_an_owner_mark_need_no_saved_intention() {
     let finished =
         play(&account, &noting, ("203.0.113.7", SavedState::default())).records(&keys).await;
     assert_eq!(outcomes(&finished), ["changed"]);
-    let states = noting.states.lock().unwrap_or_else(PoisonError::into_inner);
+    let states = noting.states.lock();
     let [(1, saved_state)] = states.as_slice() else { panic!("one state, after the write") };
     assert_eq!(
         saved_state.changes(&place()).len(),

@@ -17,7 +17,7 @@ async fn finding(place: &Place, resolvers: &[SocketAddr]) -> Option<DnsFinding> 
     let account = Account::default();
     let key = key(HOME, RecordType::A);
     let set = RrSet { key: key.clone(), ttl: None, values: vec![NEW.to_owned()] };
-    account.0.lock().expect("no thread has panicked").sets.insert(key.clone(), set);
+    account.held().sets.insert(key.clone(), set);
     let play = Play { name_servers, ..Play::new(&account) };
     play.sets(&[key]).await.records[0].dns.finding().cloned()
 }

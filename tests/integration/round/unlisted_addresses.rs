@@ -50,7 +50,7 @@ async fn a_deleted_record_is_only_called_unlisted_if_dns_keeps_it_for_half_an_ho
     let account = Account::default();
     account.record(HOME, NEW);
     account.record(HOME, FURTHER);
-    let records = || account.0.lock().expect("no thread has panicked");
+    let records = || account.held();
     records().records[1].attributes.comment = None;
 
     let (_, mut memory) = check(Play::new(&account), &place).await;

@@ -11,10 +11,10 @@ use dynflare_testkit::lab::{
     PemFiles, echo, echo_tls,
 };
 use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
+use parking_lot::{Mutex, MutexGuard};
 use serde_json::Value;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// The hosts on the simulated Internet. The number is the last part of their IPv4 and IPv6
 /// addresses.
@@ -74,7 +74,7 @@ struct SourceServers {
 
 impl SourceServers {
     fn new(shape: LabTopology) -> Option<Self> {
-        let turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
+        let turn = TURN.lock();
         let faketime = clock::library()?;
         let lab = NetworkLab::new(shape)?;
         let hosts = NAMES.map(|(name, number)| {

@@ -12,9 +12,9 @@ use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::TestProcess;
 use dynflare_testkit::lab::{LabHost, LabTopology, NetworkLab};
 use dynflare_testkit::requirements::installed;
+use parking_lot::Mutex;
 use std::fs;
 use std::path::Path;
-use std::sync::Mutex;
 use std::time::Duration;
 
 const ZONE: &str = "whoami.example.org";

@@ -21,7 +21,7 @@ use dynflare_net::interfaces::{InterfaceAddress, NetworkLink, NetworkSnapshot};
 use itertools::Itertools;
 use selection::{AddressCriteria, AddressSelection, NoInterface, UnselectedReason};
 use std::net::IpAddr;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 /// A named interface, or the one of the default route.
 #[derive(Debug)]
@@ -109,7 +109,7 @@ impl Engine for InterfaceEngine {
         let device = question.route.binding.device;
         criteria.name = criteria.name.or_else(|| device.map(|device| device.name().to_owned()));
         let selection = criteria.judge(&snapshot, question.family, question.filters)?;
-        let mut details = question.details.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut details = question.details.lock();
         if criteria.name.is_none()
             && snapshot.link(&selection.link).is_some_and(NetworkLink::is_vpn)
         {

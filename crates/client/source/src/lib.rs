@@ -58,10 +58,11 @@ use dynflare_core::quorum::{Opinion, VotingRight};
 use dynflare_net::resource::Resource;
 use dynflare_net::{BaseUrl, ConnectionRoute, Network};
 use itertools::Itertools;
+use parking_lot::Mutex;
 use std::fmt;
 use std::net::IpAddr;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 /// The largest answer that is read, in bytes. A longer one cannot be a single address.

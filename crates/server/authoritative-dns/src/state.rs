@@ -6,8 +6,9 @@ use crate::name::{self, NameKey, WireName};
 use crate::settings::{KeySettings, TransferPermission};
 use crate::zone::{ZoneContents, is_newer};
 use dynflare_core::name::DomainName;
+use parking_lot::{RwLock, RwLockReadGuard};
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
+use std::sync::Arc;
 use tokio::sync::watch;
 
 /// Differences of a zone are kept at least up to this size, in bytes.
@@ -70,8 +71,7 @@ impl SharedZoneTable {
     }
 
     pub(crate) fn read(&self) -> RwLockReadGuard<'_, ZoneTable> {
-        // The lock is only poisoned by a panic. A panicking reader leaves the state unchanged.
-        self.state.read().unwrap_or_else(PoisonError::into_inner)
+        self.state.read()
     }
 
     /// The serial numbers of all served zones. The receiver is notified when one of them changes.
@@ -81,7 +81,7 @@ impl SharedZoneTable {
 
     /// Makes changes visible to readers. They must be durable.
     pub(crate) fn update(&self, change: impl FnOnce(&mut ZoneTable)) {
-        change(&mut self.state.write().unwrap_or_else(PoisonError::into_inner));
+        change(&mut self.state.write());
         let serials = self.read().serials();
         self.serials.send_replace(serials);
     }

@@ -6,9 +6,9 @@
 //! many keys that occur once do not displace a frequent one. Each [`KeyedRateLimiter`] has its own
 //! random hash key. Otherwise an attacker could choose keys of the same group.
 
+use parking_lot::Mutex;
 use std::hash::{BuildHasher, Hash, RandomState};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 /// Buckets in a group. All of them are searched for a key.
@@ -71,8 +71,7 @@ impl KeyedRateLimiter {
         let cost = UNITS_PER_SECOND.div_ceil(u64::from(rate.per_second.max(1)));
         let capacity = cost * u64::from(rate.burst.max(1));
         let index = position as usize & (self.groups.len() - 1);
-        // A poisoned lock is harmless: any value is a valid bucket.
-        let mut group = self.groups[index].lock().unwrap_or_else(PoisonError::into_inner);
+        let mut group = self.groups[index].lock();
         let same = group.iter().position(|slot| slot.tag == tag);
         let fullest = || {
             (0..GROUP_SIZE)

@@ -17,7 +17,7 @@ use std::io::{self, Write};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Mutex, Weak};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
@@ -52,8 +52,8 @@ impl TestCluster {
     /// The cluster that tests share if they do not disturb it. It is started by the first of them.
     /// Each test needs its own namespace.
     pub fn shared() -> Option<Arc<Self>> {
-        static SHARED: Mutex<Weak<TestCluster>> = Mutex::new(Weak::new());
-        let mut shared = SHARED.lock().unwrap_or_else(PoisonError::into_inner);
+        static SHARED: parking_lot::Mutex<Weak<TestCluster>> = parking_lot::Mutex::new(Weak::new());
+        let mut shared = SHARED.lock();
         if let Some(cluster) = shared.upgrade() {
             return Some(cluster);
         }

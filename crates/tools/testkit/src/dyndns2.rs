@@ -9,8 +9,9 @@ use crate::http_server::{Handler, TestHttpServer, handler, loopback, reply, serv
 use hyper::body::Bytes;
 use hyper::header::{AUTHORIZATION, USER_AGENT};
 use hyper::{Request, Response};
+use parking_lot::{Mutex, MutexGuard};
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use tokio::io::AsyncReadExt;
 
 /// How the server answers the next requests.
@@ -128,7 +129,7 @@ impl FakeDyndns2 {
 }
 
 fn lock(state: &Mutex<Dyndns2State>) -> MutexGuard<'_, Dyndns2State> {
-    state.lock().unwrap_or_else(PoisonError::into_inner)
+    state.lock()
 }
 
 fn behaviour(state: Arc<Mutex<Dyndns2State>>) -> Handler {

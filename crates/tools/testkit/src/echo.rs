@@ -6,8 +6,9 @@ use crate::tls::TestCertificate;
 use hyper::body::Bytes;
 use hyper::header::{DATE, HeaderValue};
 use hyper::{Request, Response};
+use parking_lot::Mutex;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::sync::watch;
 
@@ -104,7 +105,7 @@ impl FakeEcho {
         let (reading, counter) = (Arc::clone(&script), Arc::clone(&asked));
         let behaviour = handler(move |_: Request<Bytes>| {
             counter.fetch_add(1, Ordering::SeqCst);
-            let answer = reading.lock().unwrap_or_else(PoisonError::into_inner).clone();
+            let answer = reading.lock().clone();
             answer.answer()
         });
         (script, asked, behaviour)
@@ -112,7 +113,7 @@ impl FakeEcho {
 
     /// Sets the answer from now on.
     pub fn set_answer(&self, answer: EchoAnswer) {
-        *self.script.lock().unwrap_or_else(PoisonError::into_inner) = answer;
+        *self.script.lock() = answer;
     }
 
     /// The base URL.

@@ -35,11 +35,12 @@ use crate::harness::{TestCommand, TestOutput, TestProcess};
 use crate::requirements::{installed, ipv6_loopback, privileged};
 use crate::skipped::{MachineLimit, skip};
 use namespace::Namespace;
+use parking_lot::Mutex;
 use std::io::{self, ErrorKind};
 use std::net::{SocketAddr, TcpListener, UdpSocket};
 use std::process::{Command, Stdio};
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Mutex, OnceLock};
 use std::time::{Duration, Instant};
 
 /// How long a test waits for a line of a program. The daemon's sentinel needs 30 seconds, so it

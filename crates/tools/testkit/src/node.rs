@@ -17,10 +17,10 @@ use crate::process::{command, run};
 use crate::requirements::{downloaded, installed};
 use crate::skipped::note_optional;
 use image::{PAUSE_IMAGE, build_images};
+use parking_lot::Mutex;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Stdio};
-use std::sync::{Mutex, PoisonError};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
@@ -64,7 +64,7 @@ impl KubernetesNode {
         let path = search_path(program)?;
         let plugins = downloaded("cni-plugins")?.join("usr/lib/cni");
 
-        let _starting = STARTING.lock().unwrap_or_else(PoisonError::into_inner);
+        let _starting = STARTING.lock();
         let cluster = TestCluster::start_for_pods(lab)?;
         let directory = Folder::new();
         directory.file("kubeconfig", &cluster.kubeconfig());

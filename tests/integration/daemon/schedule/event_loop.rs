@@ -26,12 +26,13 @@ use dynflare_report::event::{LogEvent, OutcomeSeverity, RecordEvent, RecordOutco
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::status::{DaemonStatus, RecordState};
 use dynflare_testkit::folder::Folder;
+use parking_lot::{Mutex, MutexGuard};
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::future::Future;
 use std::net::IpAddr;
 use std::rc::Rc;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
@@ -84,7 +85,7 @@ struct Scripted(Arc<Mutex<ScriptedState>>);
 
 impl Scripted {
     fn world(&self) -> MutexGuard<'_, ScriptedState> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     fn note(&self, done: impl Into<String>) {

@@ -14,11 +14,12 @@ use dynflare_engine::round::{Round, RoundOutcome};
 use dynflare_report::status::DaemonStatus;
 use dynflare_source::interface::local_network::LocalNetwork;
 use dynflare_source::{Engine, Source, SourceError, SourceQuestion};
+use parking_lot::{Mutex, MutexGuard};
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::future::ready;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -225,7 +226,7 @@ impl MonthHome {
     }
 
     pub(super) fn lock(&self) -> MutexGuard<'_, HomeState> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// Lets the events of the next minute happen. Returns what the machine notices. It does not

@@ -292,7 +292,7 @@ impl Sentinel {
         family: Family,
         network: &Network,
     ) -> SentinelAnswer {
-        let details = std::sync::Mutex::default();
+        let details = parking_lot::Mutex::default();
         let route = detection::route(family, network.socket_binding()).await;
         let filters = &self.setup.filters;
         let times = self.setup.rules.times();

@@ -13,9 +13,9 @@ use dynflare_core::fault::Fault;
 use dynflare_core::quorum::{AddressRefusal, Opinion, QuorumEvent, Verdict, check_address};
 use dynflare_net::connection::local_address;
 use dynflare_net::{ConnectionLog, ConnectionRoute, NetError, RequestEffect, RequestPhase};
+use parking_lot::Mutex;
 use std::collections::VecDeque;
 use std::net::IpAddr;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 use tokio::task::{self, AbortHandle, JoinError, JoinSet};
 use tokio::time::Instant;
@@ -112,7 +112,7 @@ impl<'a> DetectionRun<'a> {
             let result = source
                 .ask(SourceQuestion { family, route, network, timeout, filters, details: &details })
                 .await;
-            (result, details.into_inner().unwrap_or_else(PoisonError::into_inner))
+            (result, details.into_inner())
         };
         let task = self.tasks.spawn(question);
         self.running.push(PendingQuestion { source: index, task, since: Instant::now(), log });

@@ -10,11 +10,12 @@ use crate::counted;
 use crate::net::request_handler::DnsRequestHandler;
 use crate::server::{DnsRequestOutcome, DnsTransport};
 use dynflare_datagram::client_subnet;
+use parking_lot::Mutex;
 use socket2::SockRef;
 use std::collections::HashMap;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
@@ -91,7 +92,7 @@ impl TcpSlots {
         let peer = peer.to_canonical();
         let network = (!peer.is_loopback()).then(|| client_subnet(peer));
         if let Some(network) = network {
-            let mut networks = self.networks.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut networks = self.networks.lock();
             let count = networks.entry(network).or_default();
             if *count >= MAX_PER_NETWORK {
                 return None;
@@ -110,7 +111,7 @@ impl TcpSlots {
 impl Drop for TcpSlot {
     fn drop(&mut self) {
         let Some(network) = self.network else { return };
-        let mut networks = self.slots.networks.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut networks = self.slots.networks.lock();
         if let Some(count) = networks.get_mut(&network) {
             *count -= 1;
             if *count == 0 {

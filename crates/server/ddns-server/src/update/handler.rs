@@ -152,9 +152,9 @@ pub(crate) mod fake {
     use dynflare_core::address::Family;
     use dynflare_core::name::DomainName;
     use dynflare_net::BoxFuture;
+    use parking_lot::Mutex;
     use std::collections::BTreeMap;
     use std::net::IpAddr;
-    use std::sync::{Mutex, PoisonError};
 
     /// The fake handler.
     #[derive(Debug, Default)]
@@ -170,16 +170,16 @@ pub(crate) mod fake {
         /// The stored address of a name.
         pub(crate) fn address(&self, name: &str, family: Family) -> Option<IpAddr> {
             let name = DomainName::parse(name).expect("a name in a test");
-            let addresses = self.addresses.lock().unwrap_or_else(PoisonError::into_inner);
+            let addresses = self.addresses.lock();
             addresses.get(&(name, family.as_str())).copied()
         }
 
         fn one(&self, update: &HostnameUpdate) -> UpdateOutcome {
-            let outcomes = self.outcomes.lock().unwrap_or_else(PoisonError::into_inner);
+            let outcomes = self.outcomes.lock();
             if let Some(fixed) = outcomes.get(&update.name) {
                 return fixed.clone();
             }
-            let mut addresses = self.addresses.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut addresses = self.addresses.lock();
             let mut outcome = UpdateOutcome::Unchanged;
             for family in Family::BOTH {
                 let key = (update.name.clone(), family.as_str());
@@ -204,7 +204,7 @@ pub(crate) mod fake {
     impl UpdateHandler for Fake {
         fn set(&self, updates: Vec<HostnameUpdate>) -> BoxFuture<'_, Vec<UpdateOutcome>> {
             let outcomes = updates.iter().map(|update| self.one(update)).collect();
-            self.updates.lock().unwrap_or_else(PoisonError::into_inner).extend(updates);
+            self.updates.lock().extend(updates);
             Box::pin(async move { outcomes })
         }
     }

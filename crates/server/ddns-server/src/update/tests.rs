@@ -157,7 +157,7 @@ async fn returns_good_and_then_nochg_in_the_order_of_the_names() {
     };
     assert_eq!(stage.update(query).await, expected("good"));
     assert_eq!(stage.update(query).await, expected("nochg"));
-    let updates = stage.setter.updates.lock().expect("not poisoned").clone();
+    let updates = stage.setter.updates.lock().clone();
     assert_eq!(updates.len(), 4, "a repeated name is only updated once");
     assert_eq!(
         (updates[0].client_address, &*updates[0].identity.account),
@@ -317,10 +317,7 @@ async fn an_unpublishable_address_is_refused_and_never_replaced_by_the_clients()
         assert_eq!(plain(&body), plain(expected), "{query}: {body}");
         assert!(body.ends_with("\nnohost\n"), "{body}");
     }
-    assert!(
-        stage.setter.updates.lock().expect("not poisoned").is_empty(),
-        "no update reached the handler"
-    );
+    assert!(stage.setter.updates.lock().is_empty(), "no update reached the handler");
 }
 
 #[dynflare_testkit::test]
@@ -373,7 +370,7 @@ async fn a_refused_address_does_not_stop_the_other_family() {
     // The client must repeat the request if the other family is not written yet.
     let stage = Stage::new();
     let postponed = UpdateOutcome::Postponed(Fault::new(FaultClass::Unavailable, "no answer"));
-    stage.setter.outcomes.lock().expect("not poisoned").insert(name("home.example.org"), postponed);
+    stage.setter.outcomes.lock().insert(name("home.example.org"), postponed);
     assert_eq!(
         stage.update("hostname=home.example.org&myip=100.72.3.4,2001:db8::7").await,
         reply(200, "911\n")
@@ -398,7 +395,7 @@ async fn an_account_only_updates_its_own_address_families() {
     let (_, body) = stage.update("hostname=six.example.org&myip=203.0.113.7").await;
     assert_eq!(body, "dnserr this account may not set addresses of this family\n");
     assert_eq!(stage.update("hostname=six.example.org&offline=yes").await, reply(200, "good\n"));
-    let updates = stage.setter.updates.lock().expect("not poisoned").clone();
+    let updates = stage.setter.updates.lock().clone();
     assert_eq!(
         updates.last().map(|update| (update.v4, update.v6)),
         Some((DesiredAddress::Keep, DesiredAddress::Offline))
@@ -464,7 +461,7 @@ async fn a_page_of_another_site_cannot_use_credentials_stored_in_the_browser() {
         stage = stage.head("sec-fetch-site", site);
         assert_eq!(stage.update(query).await.0, 403, "{site}");
     }
-    assert!(stage.setter.updates.lock().expect("not poisoned").is_empty());
+    assert!(stage.setter.updates.lock().is_empty());
     for (site, code) in [("none", "good"), ("same-origin", "nochg")] {
         stage = stage.head("sec-fetch-site", site);
         assert_eq!(
@@ -547,12 +544,7 @@ async fn the_outcome_of_the_handler_is_returned_without_its_reasons() {
         (UpdateOutcome::Refused(UpdateRefusal::Rejected("the guard says no".into())), "dnserr\n"),
         (UpdateOutcome::Postponed(fault), "911\n"),
     ] {
-        stage
-            .setter
-            .outcomes
-            .lock()
-            .expect("not poisoned")
-            .insert(name("home.example.org"), outcome);
+        stage.setter.outcomes.lock().insert(name("home.example.org"), outcome);
         assert_eq!(stage.update(query).await, reply(200, expected));
     }
 }

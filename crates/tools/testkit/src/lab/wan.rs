@@ -2,7 +2,6 @@
 
 use crate::lab::{LabHost, NetworkLab};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
-use std::sync::PoisonError;
 
 /// The addresses of the home machine as seen from the Internet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -51,11 +50,11 @@ impl NetworkLab {
                 PublicAddresses { v6, ..old }
             }
         };
-        *self.wan.lock().unwrap_or_else(PoisonError::into_inner) = new;
+        *self.wan.lock() = new;
     }
 
     fn seen(&self) -> PublicAddresses {
-        *self.wan.lock().unwrap_or_else(PoisonError::into_inner)
+        *self.wan.lock()
     }
 
     fn move_v4(&self, address: Ipv4Addr) {

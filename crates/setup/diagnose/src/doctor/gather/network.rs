@@ -22,9 +22,9 @@ use dynflare_report::network_state::explain_dead_line;
 use dynflare_round_setup as round_setup;
 use dynflare_source::interception::{self, InterceptionProbes};
 use dynflare_source::{AddressFilters, SourceQuestion, detection, interface};
+use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
-use std::sync::Mutex;
 use std::time::Duration;
 
 /// The timeout of the queries that detect intercepted DNS traffic: at least one of them is never
