@@ -83,10 +83,10 @@ pub fn run_as_program(
     log_panics_of_tasks();
     let words = Vec::from_iter(words);
 
-    #[cfg(windows)]
-    return windows::run(&words, environment);
-    #[cfg(not(windows))]
-    run_for(ProcessOwner::Dynflare, &words, environment)
+    cfg_select! {
+        windows => windows::run(&words, environment),
+        _ => run_for(ProcessOwner::Dynflare, &words, environment),
+    }
 }
 
 fn run_for(owner: ProcessOwner, words: &[OsString], environment: &Environment) -> Exit {

@@ -98,10 +98,10 @@ fn describe_for_host(engine: ContainerEngine, is_podman: bool) -> HostCommands {
 /// Whether this process has joined a running container. Like the container's first process, it then
 /// has no parent inside (`pid_namespaces(7)`).
 fn is_started_by_exec() -> bool {
-    #[cfg(unix)]
-    return rustix::process::getppid().is_none() && !rustix::process::getpid().is_init();
-    #[cfg(not(unix))]
-    false
+    cfg_select! {
+        unix => rustix::process::getppid().is_none() && !rustix::process::getpid().is_init(),
+        _ => false,
+    }
 }
 
 /// How the user runs commands on the host. `None` unless that is Docker's or Podman's.

@@ -232,10 +232,10 @@ fn other_daemon_id(directory: &Path, own_network: u64) -> Option<u32> {
 /// which protects its memory, but the files in `net` also differ between namespaces.
 fn network(process: &str) -> Option<u64> {
     let metadata = fs::metadata(format!("/proc/{process}/net/dev")).ok();
-    #[cfg(unix)]
-    return metadata.as_ref().map(std::os::unix::fs::MetadataExt::ino);
-    #[cfg(not(unix))]
-    metadata.and(None)
+    cfg_select! {
+        unix => metadata.as_ref().map(std::os::unix::fs::MetadataExt::ino),
+        _ => metadata.and(None),
+    }
 }
 
 /// Whether the systemd service runs a program whose file was replaced. Only root can see this.

@@ -11,10 +11,10 @@ pub fn file_version(path: &Path) -> Option<String> {
     let metadata = path.metadata().ok().filter(std::fs::Metadata::is_file)?;
     let modified =
         metadata.modified().ok()?.duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
-    #[cfg(unix)]
-    let inode = std::os::unix::fs::MetadataExt::ino(&metadata);
-    #[cfg(not(unix))]
-    let inode = 0;
+    let inode = cfg_select! {
+        unix => std::os::unix::fs::MetadataExt::ino(&metadata),
+        _ => 0,
+    };
     Some(format!("{inode}-{}-{}", metadata.len(), modified.as_nanos()))
 }
 

@@ -11,10 +11,10 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
     expect(clippy::disallowed_methods, reason = "Windows has the name in this variable")
 )]
 pub fn machine_name() -> String {
-    #[cfg(unix)]
-    return rustix::system::uname().nodename().to_string_lossy().into_owned();
-    #[cfg(not(unix))]
-    return std::env::var("COMPUTERNAME").unwrap_or_default();
+    cfg_select! {
+        unix => rustix::system::uname().nodename().to_string_lossy().into_owned(),
+        _ => std::env::var("COMPUTERNAME").unwrap_or_default(),
+    }
 }
 
 /// The address for a link to a server that listens at `listener`, which can stand for all

@@ -49,12 +49,11 @@ pub(super) fn set_mode(file: &File, mode: u32) -> std::io::Result<()> {
 
 /// Whether a file has further names, which would keep the old content if it was replaced.
 pub(super) fn has_hard_links(file: &File) -> bool {
-    #[cfg(unix)]
-    return file
-        .metadata()
-        .is_ok_and(|metadata| std::os::unix::fs::MetadataExt::nlink(&metadata) > 1);
-    #[cfg(not(unix))]
-    file.metadata().is_err()
+    let metadata = file.metadata();
+    cfg_select! {
+        unix => metadata.is_ok_and(|metadata| std::os::unix::fs::MetadataExt::nlink(&metadata) > 1),
+        _ => metadata.is_err(),
+    }
 }
 
 /// Makes sure that the disk has room for a file of this size, without changing the file.

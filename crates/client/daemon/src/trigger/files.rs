@@ -35,10 +35,10 @@ pub(super) async fn watch(
         return Err(WatcherExit::NotNeeded("there is no configuration file".to_owned()));
     }
     let changes = FileChanges { reporter, trigger, contents: None };
-    #[cfg(target_os = "linux")]
-    let Err(error) = inotify::watch_files(changes, &files).await;
-    #[cfg(not(target_os = "linux"))]
-    let Err(error) = polling::watch_files(changes, &files).await;
+    let Err(error) = cfg_select! {
+        target_os = "linux" => inotify::watch_files(changes, &files).await,
+        _ => polling::watch_files(changes, &files).await,
+    };
     Err(error.into())
 }
 
