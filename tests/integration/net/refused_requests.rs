@@ -7,6 +7,7 @@ use dynflare_net::{NetError, RequestEffect};
 use dynflare_testkit::http_server::{TestHttpServer, loopback};
 use dynflare_testkit::tls::{CertificateAuthority, TestCertificate};
 use hyper::body::Bytes;
+use std::assert_matches;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Notify;
@@ -96,7 +97,7 @@ async fn uses_a_new_connection_after_a_timeout() {
         tokio::time::advance(Duration::from_secs(61)).await;
         tokio::time::resume();
     });
-    assert!(matches!(answer, Err(NetError::TimedOut { .. })), "{answer:?}");
+    assert_matches!(answer, Err(NetError::TimedOut { .. }));
     client.send(get("/")).await.expect("the first of a connection");
     assert_eq!(server.connection_count(), 2);
 }

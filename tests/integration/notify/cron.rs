@@ -6,6 +6,7 @@ use dynflare_testkit::echo::EchoAnswer;
 use dynflare_testkit::harness::TestCommand;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use serde_json::Value;
+use std::assert_matches;
 use std::path::PathBuf;
 use tokio::sync::mpsc;
 
@@ -92,7 +93,7 @@ impl Home {
 
 #[track_caller]
 fn assert_one_contains(messages: &[String], expected: &str) {
-    assert!(matches!(messages, [message] if message.contains(expected)), "{messages:?}");
+    assert_matches!(messages, [message] if message.contains(expected));
 }
 
 #[dynflare_testkit::test]

@@ -26,6 +26,7 @@ use dynflare_provider::push::{
 use dynflare_report::cause;
 use dynflare_report::event::KnowledgeOrigin;
 use parking_lot::Mutex;
+use std::assert_matches;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -212,7 +213,7 @@ async fn sends_the_saved_address_of_a_family_that_is_currently_unknown() {
 async fn notes_that_an_unknown_address_of_the_other_family_is_replaced() {
     let adapter = Scripted { per_call: PushFamilyScope::WholeName, ..Scripted::default() };
     let finished = round(&adapter, &home(), SavedState::default(), NOW).await;
-    assert!(matches!(finished.records[0].notes.as_slice(), [PlanNote::Replaces(_)]));
+    assert_matches!(finished.records[0].notes.as_slice(), [PlanNote::Replaces(_)]);
     let adapter = Scripted::default();
     let finished = round(&adapter, &home(), SavedState::default(), NOW).await;
     assert_eq!(finished.records[0].notes, []);

@@ -13,6 +13,7 @@ use dynflare_testkit::http_server::{TestHttpServer, handler, loopback, reply};
 use dynflare_testkit::port;
 use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
 use parking_lot::Mutex;
+use std::assert_matches;
 use std::net::SocketAddr;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::UdpSocket;
@@ -245,5 +246,5 @@ async fn detects_intercepted_dns_queries() {
         InterceptionFinding::UnusedAddressAnswered(ProbeAnswer::Address(bad))
     );
     assert_eq!(found([silence, silence, silence]).await, InterceptionFinding::Blocked);
-    assert!(matches!(found([truth, lie, silence]).await, InterceptionFinding::Doubtful(_)));
+    assert_matches!(found([truth, lie, silence]).await, InterceptionFinding::Doubtful(_));
 }

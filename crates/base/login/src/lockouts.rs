@@ -219,6 +219,7 @@ impl LoginLockouts {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::assert_matches;
 
     const HOME: CredentialDigest = 1;
     const OTHER: CredentialDigest = 2;
@@ -308,10 +309,10 @@ mod tests {
             "an account that logged in from here is still admitted"
         );
         for secret in 0..5 {
-            assert!(matches!(
+            assert_matches!(
                 guess(&mut lockouts, known_pair, secret, at(0)),
                 Err(LoginRefusal::Locked(_))
-            ));
+            );
         }
         assert!(
             lockouts.admit(known_pair, at(0)).is_err(),

@@ -216,6 +216,7 @@ mod tests {
     use dynflare_messages::clean::Cleaner;
     use dynflare_messages::record::RecordIdentity;
     use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
+    use std::assert_matches;
     use tokio::time::sleep_until;
 
     fn message(number: u64) -> NotificationJob {
@@ -286,14 +287,14 @@ mod tests {
         queue.push(NotificationJob::Ping(Ping::Started));
         queue.push(NotificationJob::Ping(Ping::Started));
         queue.close(Instant::now());
-        assert!(matches!(
+        assert_matches!(
             queue.next().await.map(|next| next.job),
             Some(NotificationJob::Ping(Ping::Succeeded))
-        ));
-        assert!(matches!(
+        );
+        assert_matches!(
             queue.next().await.map(|next| next.job),
             Some(NotificationJob::Ping(Ping::Started))
-        ));
+        );
         assert!(queue.next().await.is_none());
     }
 

@@ -13,6 +13,7 @@ use alloc::boxed::Box;
 use alloc::string::ToString;
 use alloc::vec;
 use alloc::vec::Vec;
+use core::assert_matches;
 
 fn key(rtype: RecordType) -> RrSetKey {
     RrSetKey { name: DomainName::parse("www.example.org").expect("a name"), rtype }
@@ -132,7 +133,7 @@ fn a_content_without_addresses_needs_no_address() {
 fn an_address_of_the_wrong_family_counts_as_unknown() {
     let turned = AgreedAddresses::new(known("2001:db8::1"), known("192.0.2.1"));
     for family in Family::BOTH {
-        assert!(matches!(turned.for_family(family), DetectedAddress::Unknown(_)));
+        assert_matches!(turned.for_family(family), DetectedAddress::Unknown(_));
     }
     assert_eq!(wish(RecordType::A, &[]).derive(&turned), DesiredRrSetOutcome::Unknown(Family::V4));
 }

@@ -14,6 +14,7 @@ use alloc::borrow::ToOwned;
 use alloc::boxed::Box;
 use alloc::string::String;
 use alloc::vec;
+use core::assert_matches;
 use core::net::IpAddr;
 use core::time::Duration;
 
@@ -551,7 +552,7 @@ fn each_change_by_a_task_is_loaded_and_checked_at_once() {
 
         let loaded = DaemonEvent::Loaded(Ok(Box::new(wants(timing()))));
         let actions = scheduler.handle_event(now(10), loaded);
-        assert!(matches!(actions[..], [SchedulerAction::Round { cause: RoundCause::Reload, .. }]));
+        assert_matches!(actions[..], [SchedulerAction::Round { cause: RoundCause::Reload, .. }]);
         scheduler.handle_event(now(10), DaemonEvent::RoundEnded(RoundReport::default()));
     }
 }

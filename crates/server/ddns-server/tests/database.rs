@@ -13,6 +13,7 @@ use dynflare_net::{Network, NetworkSettings};
 use dynflare_server_settings::UpdateAccountOptions;
 use dynflare_testkit::postgres::PostgresServer;
 use dynflare_testkit::tls::CertificateAuthority;
+use std::assert_matches;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -165,9 +166,9 @@ async fn the_next_instance_checks_the_records_of_one_that_was_killed_again() {
     assert_eq!(stored_count(&killed, &[update("home", "198.18.0.1")]).await, 1);
     assert_eq!(claim(&killed, "killed").await.len(), 1);
     let busy = next.claim(&zone(), "next", LEASE).await.expect("the database works").state;
-    assert!(matches!(busy, ZoneClaimState::Busy), "{busy:?}");
+    assert_matches!(busy, ZoneClaimState::Busy);
     server.sql("dynflare", "UPDATE dynflare.zone SET held_until = now()");
-    assert!(matches!(&claim(&next, "next").await[..], [record] if record.is_recheck));
+    assert_matches!(&claim(&next, "next").await[..], [record] if record.is_recheck);
     assert!(!killed.renew(&zone(), "killed", LEASE).await.expect("the database works"));
 }
 

@@ -184,6 +184,7 @@ fn brace_pairs(text: &str) -> BTreeMap<usize, usize> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::assert_matches;
 
     fn with_variables(mut known: KnownVariables) -> KnownVariables {
         for (name, value) in
@@ -249,7 +250,7 @@ mod tests {
             known.insert(&format!("A{level}"), text);
         }
         assert!(total < 2 * EXPANSION_LIMIT, "{total}");
-        assert!(matches!(known.value("$A99"), DraftValue::Absent(_)));
+        assert_matches!(known.value("$A99"), DraftValue::Absent(_));
     }
 
     #[test]

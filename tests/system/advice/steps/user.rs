@@ -2,6 +2,7 @@
 
 use super::home::{Home, Reader};
 use regex_lite::{Captures, Regex};
+use std::assert_matches;
 use std::fmt::Write as _;
 
 /// One for each of two hostnames, or an import and the step that it allows.
@@ -35,7 +36,7 @@ const ACTIONS: &[(&str, Action)] = &[
         home.set(&format!("RECORDS={}", entries.join(",")));
     }),
     (r"(?:write the hostname as|give it the option `[^`]+`, as in) `([^`]+)`", |home, words| {
-        assert!(matches!(home.reader, Reader::Terminal | Reader::Records));
+        assert_matches!(home.reader, Reader::Terminal | Reader::Records);
         home.set_hostnames(&[&words[1].replace("HOSTNAME", "home.example.org")]);
     }),
     (r"add `\?(\S+)` to the source", |home, words| {

@@ -6,6 +6,7 @@ use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::harness::wait_until_blocking;
 use dynflare_testkit::lab::{LabHost, LabTopology, Miniupnpd, NetworkLab, PacketAction};
 use socket2::SockRef;
+use std::assert_matches;
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
 
@@ -131,7 +132,7 @@ fn receives_upnp_events_and_subscribes_again_after_the_router_restarted() {
         let lost =
             tokio::time::timeout(PATIENCE, lost).await.expect("the failure is reported in time");
         let why = lost.expect("the triggers run").get(&TriggerKind::Router).cloned();
-        assert!(matches!(&why, Some(Err(why)) if why.contains("no UPnP events: ")), "{why:?}");
+        assert_matches!(&why, Some(Err(why)) if why.contains("no UPnP events: "));
         lab.set_wan(wan(3));
         let router = Miniupnpd::start(&lab).expect("the program is installed");
         watched.router_tells(wan(3)).await;

@@ -222,6 +222,7 @@ pub fn write_and_sync(mut file: File, bytes: &[u8]) -> io::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::assert_matches;
 
     #[test]
     fn a_directory_is_locked_until_the_lock_is_dropped() {
@@ -229,7 +230,7 @@ mod tests {
         let directory = parent.path().join("state");
         let lock = lock_directory(&directory).expect("the temporary directory can be written");
         let other = open_lock(&directory.join(LOCK_FILE)).expect("the file of the lock");
-        assert!(matches!(other.try_lock(), Err(TryLockError::WouldBlock)));
+        assert_matches!(other.try_lock(), Err(TryLockError::WouldBlock));
         drop(lock);
         assert!(lock_file(&other));
     }

@@ -20,6 +20,7 @@ use dynflare_report::event::DnsKnowledge;
 use dynflare_report::status::{
     Confirmation, ConfirmationState, DaemonStatus, ProblemStatus, RecordCondition,
 };
+use std::assert_matches;
 
 pub(crate) fn unchanged() -> RecordEvent {
     let key =
@@ -102,18 +103,18 @@ fn a_difference_is_notified_once_and_lasts_until_a_server_is_right() {
     let wrong = answers(&["198.51.100.4"]);
     let partly_wrong = answers(&["198.51.100.4", "203.0.113.7"]);
 
-    assert!(matches!(
+    assert_matches!(
         run(&wrong),
         (RecordCondition::WrongInDns, false, 1, Some(HistoryEventDetails::Warning { .. }))
-    ));
+    );
     for looks in [wrong, Vec::new(), vec![Err(DnsObstacle::Silence)]] {
         assert_eq!(run(&looks), (RecordCondition::WrongInDns, false, 1, None));
     }
 
-    assert!(matches!(
+    assert_matches!(
         run(&partly_wrong),
         (RecordCondition::AwaitsDns, true, 1, Some(HistoryEventDetails::Warning { .. }))
-    ));
+    );
     assert_eq!(run(&partly_wrong), (RecordCondition::AwaitsDns, true, 1, None));
 
     let recovery = HistoryEventDetails::Recovered {

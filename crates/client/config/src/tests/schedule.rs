@@ -3,6 +3,7 @@
 use super::*;
 use crate::settings::calendar::Schedule;
 use dynflare_core::Timestamp;
+use std::assert_matches;
 
 fn schedule(line: &str) -> Schedule {
     good(from_file(&format!("version = 1\n{line}\n"))).0.schedule.value
@@ -10,18 +11,18 @@ fn schedule(line: &str) -> Schedule {
 
 #[test]
 fn the_default_interval_is_five_minutes_and_can_be_changed() {
-    assert!(matches!(schedule(""), Schedule::Every(every) if every == Duration::from_secs(300)));
-    assert!(matches!(
+    assert_matches!(schedule(""), Schedule::Every(every) if every == Duration::from_secs(300));
+    assert_matches!(
         schedule("interval = \"1h\""), Schedule::Every(every) if every ==
             Duration::from_secs(3_600)
-    ));
+    );
     let (settings, _) = good(from_world([("DYNFLARE_INTERVAL", "90s"), ("RECORDS", "")]));
     assert_eq!(settings.schedule.origin.to_string(), "$DYNFLARE_INTERVAL");
 }
 
 #[test]
 fn on_events_only_is_a_schedule() {
-    assert!(matches!(schedule("schedule = \"on events only\""), Schedule::EventsOnly));
+    assert_matches!(schedule("schedule = \"on events only\""), Schedule::EventsOnly);
 }
 
 #[test]

@@ -15,6 +15,7 @@ use dynflare_core::saved_state::{
     SettingsFingerprint,
 };
 use dynflare_net::files::atomic_file::{MAX_TEMPORARY_AGE, write_and_sync};
+use std::assert_matches;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use tempfile::TempDir;
@@ -281,7 +282,7 @@ fn a_file_that_a_newer_version_has_replaced_is_not_overwritten() {
     assert!(store.save(&remembered()).is_none());
     fs::write(state_path(&directory), NEWER).expect("written");
     let warning = store.save(&SavedState::default());
-    assert!(matches!(warning, Some(StateFileWarning::Newer { version: 2, .. })), "{warning:?}");
+    assert_matches!(warning, Some(StateFileWarning::Newer { version: 2, .. }));
     assert!(store.save(&SavedState::default()).is_none(), "it is only reported once");
     assert_eq!(fs::read_to_string(state_path(&directory)).expect("the file"), NEWER);
 }
@@ -309,7 +310,7 @@ fn a_command_that_only_reads_does_not_rename_an_invalid_file() {
     fs::write(state_path(&directory), "{").expect("written");
     let LoadedState { file, saved_state, warning } = super::load_read_only(directory.path());
     assert!(file.is_none() && saved_state == SavedState::default());
-    assert!(matches!(warning, Some(StateFileWarning::Invalid { .. })), "{warning:?}");
+    assert_matches!(warning, Some(StateFileWarning::Invalid { .. }));
     assert_eq!(file_names(&directory), ["memory.json"]);
 }
 
@@ -361,7 +362,7 @@ fn an_unreadable_file_is_not_changed() {
     fs::create_dir_all(state_path(&directory).join("inside")).expect("made");
     let (mut store, saved_state, warning) = load(directory.path());
     assert_eq!(saved_state, SavedState::default());
-    assert!(matches!(warning, Some(StateFileWarning::Unreadable { .. })), "{warning:?}");
+    assert_matches!(warning, Some(StateFileWarning::Unreadable { .. }));
     assert!(store.save(&remembered()).is_none());
     assert!(state_path(&directory).join("inside").is_dir());
 }
@@ -397,7 +398,7 @@ fn a_file_that_becomes_unreadable_is_not_overwritten_and_gets_the_changes_later(
     make_unreadable(&directory);
     saved_state.note_published(&place(), &["192.0.2.9".to_owned()], Timestamp::from_secs(3));
     let warning = store.save(&saved_state);
-    assert!(matches!(warning, Some(StateFileWarning::Unreadable { .. })), "{warning:?}");
+    assert_matches!(warning, Some(StateFileWarning::Unreadable { .. }));
     assert!(store.save(&saved_state).is_none(), "it is only reported once");
     assert!(state_path(&directory).join("inside").is_dir());
 
@@ -417,7 +418,7 @@ fn a_file_that_could_not_be_read_at_the_start_is_adopted_as_soon_as_it_can_be_re
     assert!(store.save(&earlier).is_none());
     make_unreadable(&directory);
     let (mut store, mut saved_state, warning) = load(directory.path());
-    assert!(matches!(warning, Some(StateFileWarning::Unreadable { .. })), "{warning:?}");
+    assert_matches!(warning, Some(StateFileWarning::Unreadable { .. }));
     saved_state.note_published(&place(), &["192.0.2.9".to_owned()], Timestamp::from_secs(2));
     assert!(store.save(&saved_state).is_none(), "it is only reported once");
 
@@ -446,7 +447,7 @@ fn a_file_that_is_damaged_during_a_run_is_renamed_before_the_next_save() {
         Timestamp::from_secs(1_800_000_500),
     );
     let warning = store.save(&changed);
-    assert!(matches!(warning, Some(StateFileWarning::Renamed { .. })), "{warning:?}");
+    assert_matches!(warning, Some(StateFileWarning::Renamed { .. }));
     assert_eq!(
         fs::read_to_string(directory.path().join("memory.json.bad")).expect("the renamed file"),
         "{"
@@ -478,7 +479,7 @@ fn warns_if_the_directory_is_read_only() {
     // Not even root can create files there.
     let (mut store, _) = open(Path::new("/proc"));
     let warning = store.save(&remembered()).expect("a warning");
-    assert!(matches!(warning, StateFileWarning::Unwritable { .. }), "{warning:?}");
+    assert_matches!(warning, StateFileWarning::Unwritable { .. });
 }
 
 #[cfg(target_os = "linux")]
@@ -498,7 +499,7 @@ fn a_failed_write_keeps_the_previous_file() {
     let blocker = directory.path().join(format!(".memory.json.{}", std::process::id()));
     fs::create_dir_all(blocker.join("inside")).expect("made");
     let warning = store.save(&SavedState::default()).expect("a warning");
-    assert!(matches!(warning, StateFileWarning::Unwritable { .. }), "{warning:?}");
+    assert_matches!(warning, StateFileWarning::Unwritable { .. });
     assert_eq!(open(directory.path()).1, remembered());
 }
 
@@ -518,12 +519,9 @@ fn a_file_above_the_maximum_size_is_not_read() {
     let file = fs::File::create(state_path(&directory)).expect("made");
     file.set_len(super::MAX_SIZE + 1).expect("a sparse file");
     let (_, _, warning) = load(directory.path());
-    assert!(
-        matches!(
-            warning,
-            Some(StateFileWarning::Renamed { reason: StateFileParseError::TooLarge, .. })
-        ),
-        "{warning:?}"
+    assert_matches!(
+        warning,
+        Some(StateFileWarning::Renamed { reason: StateFileParseError::TooLarge, .. })
     );
 }
 

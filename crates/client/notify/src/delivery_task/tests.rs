@@ -8,6 +8,7 @@ use async_trait::async_trait;
 use dynflare_core::Timestamp;
 use dynflare_core::fault::Fault;
 use dynflare_core::fault::FaultClass;
+use std::assert_matches;
 use std::collections::VecDeque;
 use tokio::task::JoinHandle;
 
@@ -118,7 +119,7 @@ async fn repeats_a_job_after_a_temporary_failure_and_delivers_it_once() {
     let mut environment =
         World::new([failing(FaultClass::Unavailable), failing(FaultClass::Unavailable)]);
     environment.message(1);
-    assert!(matches!(environment.outcome().await, DeliveryOutcome::Delivered(_)));
+    assert_matches!(environment.outcome().await, DeliveryOutcome::Delivered(_));
     let seconds = environment.seconds();
     assert_eq!(seconds.len(), 3);
     assert!((1..=2).contains(&seconds[1]) && (5..=10).contains(&seconds[2]), "{seconds:?}");
@@ -133,9 +134,9 @@ async fn gives_up_after_five_attempts_and_continues_with_the_next_message() {
     let mut environment = World::new(vec![failing(FaultClass::Unavailable); 5]);
     environment.message(1);
     environment.message(2);
-    assert!(matches!(environment.outcome().await, DeliveryOutcome::Failed(_)));
+    assert_matches!(environment.outcome().await, DeliveryOutcome::Failed(_));
     assert_eq!(environment.sent().iter().filter(|job| *job == "1").count(), 5);
-    assert!(matches!(environment.outcome().await, DeliveryOutcome::Delivered(_)));
+    assert_matches!(environment.outcome().await, DeliveryOutcome::Delivered(_));
     assert_eq!(environment.sent(), ["1", "1", "1", "1", "1", "2"]);
     assert_eq!(*environment.tally.lock(), DeliveryCounts { delivered: 1, failed: 1 });
 }
@@ -146,7 +147,7 @@ async fn respects_a_requested_delay_exactly() {
         .with_retry_after(Some(Duration::from_secs(90)));
     let mut environment = World::new([Act::Fail(rate_limited)]);
     environment.message(1);
-    assert!(matches!(environment.outcome().await, DeliveryOutcome::Delivered(_)));
+    assert_matches!(environment.outcome().await, DeliveryOutcome::Delivered(_));
     assert_eq!(environment.seconds(), [0, 90]);
 }
 
@@ -157,7 +158,7 @@ async fn a_hanging_target_blocks_neither_the_caller_nor_another_target() {
         // Adding a message does not even yield to the runtime.
         hanging.message(number);
         working.message(number);
-        assert!(matches!(working.outcome().await, DeliveryOutcome::Delivered(_)));
+        assert_matches!(working.outcome().await, DeliveryOutcome::Delivered(_));
     }
     assert_eq!(
         *working.tally.lock(),
@@ -179,10 +180,10 @@ async fn drops_and_reports_the_jobs_that_a_slow_target_cannot_take() {
     for number in 1..=CAPACITY as u64 + 3 {
         environment.message(number);
     }
-    assert!(matches!(environment.outcome().await, DeliveryOutcome::Delivered(_)));
-    assert!(matches!(environment.outcome().await, DeliveryOutcome::Dropped(3)));
+    assert_matches!(environment.outcome().await, DeliveryOutcome::Delivered(_));
+    assert_matches!(environment.outcome().await, DeliveryOutcome::Dropped(3));
     for _ in 0..CAPACITY {
-        assert!(matches!(environment.outcome().await, DeliveryOutcome::Delivered(_)));
+        assert_matches!(environment.outcome().await, DeliveryOutcome::Delivered(_));
     }
     assert_eq!(environment.sent()[2], "4", "the oldest three are dropped");
     assert_eq!(
@@ -197,7 +198,7 @@ async fn a_newer_ping_replaces_one_that_waits_for_its_next_attempt() {
     environment.queue.push(NotificationJob::Ping(Ping::Failed("why".to_owned())));
     tokio::task::yield_now().await;
     environment.queue.push(NotificationJob::Ping(Ping::Succeeded));
-    assert!(matches!(environment.outcome().await, DeliveryOutcome::Delivered(_)));
+    assert_matches!(environment.outcome().await, DeliveryOutcome::Delivered(_));
     assert_eq!((environment.seconds(), environment.sent().len()), (vec![0, 0], 2));
 }
 
@@ -229,7 +230,7 @@ async fn starts_no_attempt_that_the_end_of_a_single_run_would_interrupt() {
     environment.queue.close(Instant::now() + PATIENCE);
 
     for _ in 0..2 {
-        assert!(matches!(environment.outcome().await, DeliveryOutcome::Failed(_)));
+        assert_matches!(environment.outcome().await, DeliveryOutcome::Failed(_));
     }
     assert_eq!(environment.sent(), ["1"]);
     assert_eq!(environment.alarm_states(), [AlarmState::Sent, AlarmState::Missing(None)]);
@@ -239,6 +240,6 @@ async fn starts_no_attempt_that_the_end_of_a_single_run_would_interrupt() {
 async fn an_alarm_that_may_have_arrived_is_not_missing() {
     let mut environment = World::new([failing(FaultClass::Unconfirmed)]);
     environment.alarm(1);
-    assert!(matches!(environment.outcome().await, DeliveryOutcome::Failed(_)));
+    assert_matches!(environment.outcome().await, DeliveryOutcome::Failed(_));
     assert_eq!(environment.alarm_states(), [AlarmState::Sent]);
 }

@@ -82,6 +82,7 @@ impl RouterAnnouncement {
 mod tests {
     use super::super::tests::each_garbled;
     use super::*;
+    use std::assert_matches;
 
     const NAT_PMP: [u8; 12] = [0, 128, 0, 0, 0, 0, 1, 44, 203, 0, 113, 7];
 
@@ -171,7 +172,7 @@ mod tests {
         let mut last = None;
         each_garbled(&[&NAT_PMP, &pcp(300)], |message| {
             let Some(announcement) = read(message) else { return };
-            assert!(matches!(message[..2], [0 | 2, 0x80]));
+            assert_matches!(message[..2], [0 | 2, 0x80]);
             if let Some(earlier) = last.replace(announcement) {
                 let _judged = announcement.is_after_restart(&earlier, Duration::MAX);
                 let _judged = announcement.is_after_restart(&earlier, Duration::ZERO);

@@ -11,6 +11,7 @@ use crate::saved_state::dns_finding::{DnsDifference, DnsFinding};
 use crate::saved_state::dns_state::DnsNews;
 use alloc::vec;
 use alloc::vec::Vec;
+use core::assert_matches;
 
 const OWN: &str = "203.0.113.7";
 const OTHER: &str = "198.51.100.4";
@@ -220,7 +221,7 @@ fn a_lasting_reason_and_a_new_address_end_an_error_without_a_recovery() {
         assert_eq!(record.check(&[OTHER]), Verdict::Error);
         record.state.take_news();
 
-        assert!(matches!(end(&mut record), Verdict::NotAsked | Verdict::CannotTell(_)));
+        assert_matches!(end(&mut record), Verdict::NotAsked | Verdict::CannotTell(_));
         assert_eq!(record.state.take_news(), None);
     }
 }

@@ -11,6 +11,7 @@ use alloc::borrow::ToOwned;
 use alloc::string::{String, ToString};
 use alloc::vec;
 use alloc::vec::Vec;
+use core::assert_matches;
 use core::time::Duration;
 
 const NOW: Timestamp = Timestamp::from_secs(1_800_000_000);
@@ -81,7 +82,7 @@ fn refuses_addresses_that_are_not_public() {
 #[test]
 fn refuses_a_set_with_one_invalid_address() {
     let effect = effect(RecordType::A, &[], &[A, B, "127.0.0.1"]);
-    assert!(matches!(check(&effect, &[], NOW, &limits()), Err(SafetyRefusal::Address { .. })));
+    assert_matches!(check(&effect, &[], NOW, &limits()), Err(SafetyRefusal::Address { .. }));
 }
 
 #[test]
@@ -143,10 +144,10 @@ fn a_change_to_a_third_address_is_no_flapping() {
 #[test]
 fn a_return_after_a_third_address_is_flapping() {
     let recent = [past(NOW, &[A], &[B]), past(NOW.plus(60), &[B], &[C])];
-    assert!(matches!(
+    assert_matches!(
         check(&flip(C, A), &recent, NOW.plus(120), &limits()),
         Err(SafetyRefusal::Flapping { wait: 780, .. })
-    ));
+    );
 }
 
 #[test]
@@ -247,10 +248,10 @@ fn a_clock_set_back_does_not_block_changes_forever() {
     let ahead: Vec<_> = (0..20).map(|at| past(NOW.plus(year + at), &[B], &[A])).collect();
     assert_eq!(check(&flip(A, B), &ahead, NOW, &limits()), Ok(()));
     let step = [past(NOW.plus(5), &[B], &[A])];
-    assert!(matches!(
+    assert_matches!(
         check(&flip(A, B), &step, NOW, &limits()),
         Err(SafetyRefusal::Flapping { wait: 895, .. })
-    ));
+    );
     assert_eq!(check(&flip(A, B), &[past(Timestamp::EPOCH, &[B], &[A])], NOW, &limits()), Ok(()));
     assert_eq!(
         check(&flip(A, B), &[past(Timestamp::MAX, &[B], &[A])], Timestamp::EPOCH, &limits()),
@@ -262,24 +263,24 @@ fn a_clock_set_back_does_not_block_changes_forever() {
 fn reports_problems_that_need_the_user_first() {
     let recent: Vec<_> = (0..10).map(|at| past(NOW.plus(at), &["10.0.0.1"], &[B])).collect();
     let bad = effect(RecordType::A, &[A, B, C], &["10.0.0.1"]);
-    assert!(matches!(
+    assert_matches!(
         check(&bad, &recent, NOW.plus(10), &limits()),
         Err(SafetyRefusal::Address { .. })
-    ));
+    );
     let many = effect(RecordType::A, &[A, B], &[]);
-    assert!(matches!(
+    assert_matches!(
         check(&many, &recent, NOW.plus(10), &limits()),
         Err(SafetyRefusal::Deletions { .. })
-    ));
+    );
 }
 
 #[test]
 fn withdrawing_may_delete_all_values_of_the_template() {
     let all = effect(RecordType::A, &[A, B], &[]);
-    assert!(matches!(
+    assert_matches!(
         check(&all, &[], NOW, &limits().for_record_deletion(1)),
         Err(SafetyRefusal::Deletions { .. })
-    ));
+    );
     assert_eq!(check(&all, &[], NOW, &limits().for_record_deletion(2)), Ok(()));
     let none = SafetyLimits { deletions: 0, ..limits() };
     let single = effect(RecordType::A, &[A], &[]);

@@ -19,6 +19,7 @@ use alloc::borrow::ToOwned;
 use alloc::string::{String, ToString};
 use alloc::vec;
 use alloc::vec::Vec;
+use core::assert_matches;
 
 const NOW: Timestamp = Timestamp::from_secs(1_800_000_000);
 
@@ -87,7 +88,7 @@ fn a_saved_value_identifies_the_managed_record_among_unmarked_ones() {
     let plan = plan_record_changes(&records, &wanted, &known(&["192.0.2.1"], &[])).expect("a plan");
     assert_eq!(changes(&plan), [("1", Some("192.0.2.7"))]);
     let nothing_known = plan_record_changes(&records, &wanted, &KnownValues::default());
-    assert!(matches!(nothing_known, Err(PlanRefusal::NoneOurs(seen)) if seen.len() == 2));
+    assert_matches!(nothing_known, Err(PlanRefusal::NoneOurs(seen)) if seen.len() == 2);
     let set = rrset(300, &["192.0.2.1", "192.0.2.2"]);
     let plan = plan_replacement(&set, &wanted, &known(&["192.0.2.1"], &[])).expect("a plan");
     assert_eq!(plan.step.expect("a step").values, ["192.0.2.2", "192.0.2.7"]);
@@ -223,11 +224,11 @@ fn deletes_only_if_the_policy_allows_it_and_only_created_records() {
             };
             assert_eq!(change.effect.removed, ["192.0.2.1"]);
             assert_eq!(change.after, known(&["192.0.2.2"], &[]));
-            assert!(matches!(
+            assert_matches!(
                 change.notes.as_slice(), [
                     PlanNote::NotCreated(kept)
                 ] if kept.content == "192.0.2.2"
-            ));
+            );
         }
     }
 }
@@ -246,11 +247,11 @@ fn waits_for_the_grace_period_before_it_deletes() {
         )
     };
     assert_eq!(decide(&state, RemovalCause::NoAddress), UpdateDecision::DeleteLater(600));
-    assert!(matches!(decide(&state, RemovalCause::Stop), UpdateDecision::Change(_)));
+    assert_matches!(decide(&state, RemovalCause::Stop), UpdateDecision::Change(_));
     for at in [600, 300, 0] {
         state.note_absence(&account_key(), NOW.minus(at), 600);
     }
-    assert!(matches!(decide(&state, RemovalCause::NoAddress), UpdateDecision::Change(_)));
+    assert_matches!(decide(&state, RemovalCause::NoAddress), UpdateDecision::Change(_));
 }
 
 #[test]
@@ -263,10 +264,7 @@ fn a_safety_check_blocks_the_change() {
         &SavedState::default(),
         (None, RecordPolicy::default()),
     );
-    assert!(
-        matches!(decision, UpdateDecision::Block(SafetyRefusal::Address { .. })),
-        "{decision:?}"
-    );
+    assert_matches!(decision, UpdateDecision::Block(SafetyRefusal::Address { .. }));
 }
 
 #[test]
@@ -289,9 +287,7 @@ fn a_marked_value_of_an_unclear_attempt_is_created_by_dynflare() {
             now: NOW,
         })
     };
-    assert!(
-        matches!(second(OURS), UpdateDecision::Keep(kept) if kept.current.created == ["192.0.2.7"])
-    );
+    assert_matches!(second(OURS), UpdateDecision::Keep(kept) if kept.current.created == ["192.0.2.7"]);
     assert!(
         matches!(second(""), UpdateDecision::Keep(kept) if kept.current.created.is_empty()),
         "the provider refused a duplicate of another client's record"

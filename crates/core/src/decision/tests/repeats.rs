@@ -13,6 +13,7 @@ use crate::saved_state::{SavedState, SettingsFingerprint};
 use alloc::borrow::ToOwned;
 use alloc::vec;
 use alloc::vec::Vec;
+use core::assert_matches;
 
 const NOW: Timestamp = Timestamp::from_secs(1_800_000_000);
 const MINUTE: u64 = 60;
@@ -125,7 +126,7 @@ fn a_changed_address_is_sent_without_this_limit() {
         last_attempt: None,
         now: NOW.plus(2 * MINUTE),
     });
-    assert!(matches!(decision, UpdateDecision::Change(_)), "{decision:?}");
+    assert_matches!(decision, UpdateDecision::Change(_));
 }
 
 #[test]
@@ -175,5 +176,5 @@ fn a_name_without_own_addresses_is_left_to_other_clients() {
     name.accept(&[], &PushReason::Changed(desired(&["192.0.2.7"]).values), NOW);
     name.state.note_repeat_due(&Name::key());
     let decision = name.decide(&[], NOW.plus(2 * HOUR), Some(&other()));
-    assert!(matches!(decision, UpdateDecision::Keep(_)), "{decision:?}");
+    assert_matches!(decision, UpdateDecision::Keep(_));
 }

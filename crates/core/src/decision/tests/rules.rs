@@ -21,6 +21,7 @@ use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::vec;
 use alloc::vec::Vec;
+use core::assert_matches;
 
 const NOW: Timestamp = Timestamp::from_secs(1_800_000_000);
 
@@ -145,10 +146,10 @@ fn a_name_of_another_server_is_refused_if_takeovers_are_forbidden() {
 
     case.desired.takeover = TakeoverPolicy::Forbidden;
     let decision = decide_record(&RecordFacts { addresses_of_name, ..case.facts() });
-    assert!(matches!(
+    assert_matches!(
         decision,
         RecordDecision::Update(UpdateDecision::Refuse(PlanRefusal::NotManaged(_)))
-    ));
+    );
 }
 
 #[test]

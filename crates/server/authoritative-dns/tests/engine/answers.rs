@@ -9,6 +9,7 @@ use dynflare_authoritative_dns::{
     TransferPermission, ZoneRrSetChange,
 };
 use dynflare_core::record::RecordType;
+use std::assert_matches;
 
 const SOA: &str = "~ example.org 5 SOA ns.example.org. hostmaster.example.org. 1 3600 600 86400 5";
 
@@ -406,7 +407,7 @@ async fn applies_a_change_completely_or_not_at_all() {
         &["2001:db8::1"],
     ))])
     .await;
-    assert!(matches!(wrong, Err(ChangeError::Malformed { .. })), "{wrong:?}");
+    assert_matches!(wrong, Err(ChangeError::Malformed { .. }));
     let nowhere = server.change(&name("example.com"), Vec::new()).await;
     assert_eq!(nowhere, Err(ChangeError::NoZone(name("example.com"))));
     assert_eq!(server.zones()[0].serial, 4);

@@ -51,6 +51,7 @@ mod tests {
     use dynflare_core::address::Family;
     use dynflare_core::name::DomainName;
     use dynflare_core::record::RecordType;
+    use std::assert_matches;
 
     #[test]
     fn an_update_stays_permitted_while_account_credentials_and_names_are_unchanged() {
@@ -73,7 +74,7 @@ mod tests {
             Some(&exactly)
         );
         let below = permissions.allow(&identity, &key("a.lab.example.org", RecordType::A));
-        assert!(matches!(below, Some(NamePattern::Subdomains(_))), "{below:?}");
+        assert_matches!(below, Some(NamePattern::Subdomains(_)));
         assert_eq!(permissions.allow(&identity, &key("a.lab.example.org", RecordType::Aaaa)), None);
         assert_eq!(permissions.allow(&identity, &key("lab.example.org", RecordType::A)), None);
         let configured =

@@ -88,6 +88,7 @@ impl<K: Hash + Eq> ClientRateLimiter<K> {
 mod tests {
     use super::*;
     use dynflare_core::pacing::random::Random;
+    use std::assert_matches;
 
     const RATE: ClientRateLimit = ClientRateLimit { burst: 5, interval: Duration::from_secs(2) };
 
@@ -127,7 +128,7 @@ mod tests {
                 .iter()
                 .all(|decision| *decision == RateDecision::Blocked(Duration::from_secs(200)))
         );
-        assert!(matches!(limiter.check("a", at(0)), RateDecision::Blocked(_)));
+        assert_matches!(limiter.check("a", at(0)), RateDecision::Blocked(_));
         assert_eq!(
             limiter.check("a", at(10)),
             RateDecision::Accepted,

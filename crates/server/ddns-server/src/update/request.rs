@@ -226,6 +226,7 @@ pub fn fuzz(octets: &[u8]) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::assert_matches;
 
     /// The requested addresses, or the first error of any family.
     fn asking(query: &str) -> Result<RequestedAddresses, Dyndns2RequestError> {
@@ -345,14 +346,14 @@ mod tests {
         ] {
             assert!(matches!(asking(query), Err(Dyndns2RequestError::NoAddress(_))), "{query}");
         }
-        assert!(matches!(
+        assert_matches!(
             asking("myip=203.0.113.7,203.0.113.8"),
             Err(Dyndns2RequestError::Conflict(_, _))
-        ));
-        assert!(matches!(
+        );
+        assert_matches!(
             asking("myip=203.0.113.7&ipv4=203.0.113.8"),
             Err(Dyndns2RequestError::Conflict(_, _))
-        ));
+        );
         assert_eq!(asking("offline=perhaps"), Err(Dyndns2RequestError::Offline));
         let message = asking("myip=%3Cscript%3E%0d%0agood").expect_err("no address").to_string();
         assert_eq!(message, "invalid address ?script???good");

@@ -71,6 +71,7 @@ impl SavedAnswer {
 mod tests {
     use super::*;
     use crate::zone_updates::outcome::{RetryReason, RetryScope};
+    use std::assert_matches;
 
     #[test]
     fn every_outcome_is_the_same_at_another_instance() {
@@ -85,6 +86,6 @@ mod tests {
         ] {
             assert_eq!(SavedAnswer::read(&SavedAnswer::of(&outcome)), expected);
         }
-        assert!(matches!(SavedAnswer::read(r#"{"later":1}"#), UpdateOutcome::Postponed(_)));
+        assert_matches!(SavedAnswer::read(r#"{"later":1}"#), UpdateOutcome::Postponed(_));
     }
 }

@@ -16,6 +16,7 @@ use dynflare_net::secret::Secret;
 use dynflare_net::{Network, NetworkSettings};
 use dynflare_provider::{ProviderZone, RrSetAdapter};
 use dynflare_testkit::deadline::LoopDeadline;
+use std::assert_matches;
 use std::collections::HashMap;
 use std::net::IpAddr;
 use std::sync::Mutex;
@@ -245,7 +246,7 @@ async fn offline_keeps_an_address_that_existed_before_and_logs_the_reason() {
     stage.provider.sets.lock().expect("no panic").insert(key, vec!["203.0.113.99".to_owned()]);
     assert_eq!(stage.set("home.example.org", address(7)).await, UpdateOutcome::Changed);
     let outcome = stage.set("home.example.org", DesiredAddress::Offline).await;
-    assert!(matches!(outcome, UpdateOutcome::Refused(_)), "{outcome:?}");
+    assert_matches!(outcome, UpdateOutcome::Refused(_));
     assert_eq!(stage.values("home.example.org"), ["203.0.113.7"]);
     let mut notices = Vec::new();
     while let Ok(event) = stage.log_events.try_recv() {
@@ -325,20 +326,17 @@ async fn an_outage_is_retried_rarely_and_heals_automatically() {
     let stage = stage();
     stage.set_fault(Some(Fault::new(FaultClass::Unavailable, "no answer")));
     let outcome = stage.set("home.example.org", address(7)).await;
-    assert!(
-        matches!(&outcome, UpdateOutcome::Postponed(fault) if fault.what == "no answer"),
-        "{outcome:?}"
-    );
+    assert_matches!(&outcome, UpdateOutcome::Postponed(fault) if fault.what == "no answer");
     let calls = stage.calls();
     for _ in 0..20 {
-        assert!(matches!(
+        assert_matches!(
             stage.set("home.example.org", address(7)).await,
             UpdateOutcome::Postponed(_)
-        ));
+        );
     }
     assert_eq!(stage.calls(), calls, "a repeated update causes no call during the cooldown");
     // An update with another address during the outage replaces the first one.
-    assert!(matches!(stage.set("home.example.org", address(8)).await, UpdateOutcome::Postponed(_)));
+    assert_matches!(stage.set("home.example.org", address(8)).await, UpdateOutcome::Postponed(_));
     pass(Duration::from_secs(600)).await;
     let tried = stage.calls().0 - calls.0;
     assert!((2..40).contains(&tried), "{tried} calls in ten minutes");
@@ -354,7 +352,7 @@ async fn an_outage_is_retried_rarely_and_heals_automatically() {
 async fn a_saved_update_is_written_after_a_restart() {
     let mut stage = stage();
     stage.set_fault(Some(Fault::new(FaultClass::Unavailable, "no answer")));
-    assert!(matches!(stage.set("home.example.org", address(7)).await, UpdateOutcome::Postponed(_)));
+    assert_matches!(stage.set("home.example.org", address(7)).await, UpdateOutcome::Postponed(_));
     let saved = std::fs::read_to_string(stage.folder.path().join("example.org/wishes.json"))
         .expect("the update is saved");
     assert!(saved.contains("203.0.113.7"), "{saved}");
@@ -378,7 +376,7 @@ async fn a_saved_update_is_written_after_a_restart() {
 async fn a_saved_update_is_dropped_if_the_credentials_have_changed() {
     let mut stage = stage();
     stage.set_fault(Some(Fault::new(FaultClass::Unavailable, "no answer")));
-    assert!(matches!(stage.set("home.example.org", address(7)).await, UpdateOutcome::Postponed(_)));
+    assert_matches!(stage.set("home.example.org", address(7)).await, UpdateOutcome::Postponed(_));
     stage.set_fault(None);
     let permissions = UpdatePermissions::of(&[account(&["*.example.org"], "another token")]);
     let (dispatcher, log_events) =
@@ -406,10 +404,10 @@ async fn an_update_whose_client_has_disconnected_is_in_the_audit_log() {
     let dispatcher = UpdateDispatcher::new(None, mpsc::unbounded_channel().0);
     dispatcher.reconfigure(BTreeMap::from([(name("example.org"), context)]));
     stage.set_fault(Some(Fault::new(FaultClass::Unavailable, "no answer")));
-    assert!(matches!(
+    assert_matches!(
         dispatcher.set(vec![update("home.example.org", address(7))]).await[..],
         [UpdateOutcome::Postponed(_)]
-    ));
+    );
     stage.set_fault(None);
     pass(Duration::from_secs(60)).await;
     // The endpoint logs outcomes that a client receives.
@@ -477,7 +475,7 @@ async fn updates_that_arrive_during_the_last_round_are_saved() {
     let finish = stage.dispatcher.finish(Duration::from_secs(60));
     tokio::join!(finish, async { drop(lock) });
     assert_eq!(first.await.expect("no panic"), [UpdateOutcome::Changed]);
-    assert!(matches!(second.await[..], [UpdateOutcome::Postponed(_)]));
+    assert_matches!(second.await[..], [UpdateOutcome::Postponed(_)]);
     let saved = std::fs::read_to_string(stage.folder.path().join("example.org/wishes.json"))
         .expect("the update is saved");
     assert!(
@@ -564,10 +562,10 @@ async fn a_full_wildcard_still_allows_existing_and_explicitly_listed_names() {
 async fn an_address_that_is_not_public_is_refused_permanently() {
     let stage = stage();
     let private = DesiredAddress::Address([10, 0, 0, 1].into());
-    assert!(matches!(
+    assert_matches!(
         stage.set("home.example.org", private).await,
         UpdateOutcome::Refused(UpdateRefusal::Rejected(_))
-    ));
+    );
     assert_eq!(stage.dispatcher.status()[0].1.pending_updates, 0);
 }
 
@@ -576,7 +574,7 @@ async fn new_settings_end_the_cooldown_and_cause_a_new_check() {
     let stage = stage();
     assert_eq!(stage.set("a.example.org", address(1)).await, UpdateOutcome::Changed);
     stage.set_fault(Some(Fault::new(FaultClass::Denied, "the token is wrong")));
-    assert!(matches!(stage.set("b.example.org", address(2)).await, UpdateOutcome::Postponed(_)));
+    assert_matches!(stage.set("b.example.org", address(2)).await, UpdateOutcome::Postponed(_));
     let calls = stage.calls();
     pass(Duration::from_secs(600)).await;
     assert_eq!(stage.calls(), calls, "a fault that needs a change is not retried soon");
@@ -605,11 +603,11 @@ async fn a_family_that_the_provider_denies_does_not_delay_the_other() {
             .dispatcher
             .set(vec![HostnameUpdate { v6, ..update("home.example.org", address(last)) }])
             .await;
-        assert!(matches!(
+        assert_matches!(
             &outcomes[..], [
                 UpdateOutcome::Postponed(fault)
             ] if fault.class == FaultClass::Denied
-        ));
+        );
         assert_eq!(stage.values("home.example.org"), [format!("203.0.113.{last}")]);
     }
     assert_eq!(stage.calls().1, 3, "the denied record is not tried again soon");

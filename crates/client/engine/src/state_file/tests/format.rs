@@ -18,6 +18,7 @@ use dynflare_core::saved_state::{
     LastPush, PastChange, PushCertainty, PushRepeats, SavedRrSetState, SavedState,
     SettingsFingerprint,
 };
+use std::assert_matches;
 
 fn place(account: &str, name: &str, rtype: RecordType) -> AccountRrSetKey {
     let name = DomainName::parse(name).expect("a name");
@@ -307,7 +308,7 @@ fn an_invalid_structure_is_reported_with_its_position() {
         ("{\"version\": 1, \"places\": [", "EOF while parsing a list at line 1 column 26"),
     ] {
         let error = parse(json.as_bytes()).expect_err("a flaw");
-        assert!(matches!(error, StateFileParseError::Syntax(_)), "{error:?}");
+        assert_matches!(error, StateFileParseError::Syntax(_));
         assert_eq!(error.to_string(), reason);
     }
 }

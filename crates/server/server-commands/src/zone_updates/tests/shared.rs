@@ -2,6 +2,7 @@
 
 use super::*;
 use dynflare_testkit::postgres::PostgresServer;
+use std::assert_matches;
 
 struct Instance {
     dispatcher: Arc<UpdateDispatcher>,
@@ -57,7 +58,7 @@ async fn an_update_that_waited_for_the_database_does_not_replace_a_newer_one() {
     first.begin("home.example.org", 8).await.abort();
     assert_eq!(second.set("home.example.org", 9).await, UpdateOutcome::Changed);
     let answer = stuck.await.expect("no panic").remove(0);
-    assert!(matches!(answer, UpdateOutcome::Postponed(_)), "{answer:?}");
+    assert_matches!(answer, UpdateOutcome::Postponed(_));
     server.run(&format!("kill -CONT {process}"), "");
 
     // The first instance continues over a new connection, in the order of the requests.
@@ -129,7 +130,7 @@ async fn a_wrong_key_only_pauses_its_instance_but_a_rate_limit_pauses_all() {
     let limit = Fault::new(FaultClass::RateLimited, "too many")
         .with_retry_after(Some(Duration::from_secs(600)));
     *providers[1].fault.lock().expect("no panic") = Some(limit);
-    assert!(matches!(working.set("home.example.org", 9).await, UpdateOutcome::Postponed(_)));
+    assert_matches!(working.set("home.example.org", 9).await, UpdateOutcome::Postponed(_));
     assert_eq!(is_paused().trim(), "t");
 }
 
