@@ -23,11 +23,12 @@ use std::net::IpAddr;
 use std::slice;
 use std::sync::Arc;
 use std::task::{Context, Poll};
+use std::time::Duration;
 use tokio::sync::mpsc::Receiver;
 
-/// How many seconds the daemon's updates get to recover after the connection has returned. If they
-/// still fail then, people get the alarms that could not be sent during the outage.
-const RECONNECTION_TIME: u64 = 60;
+/// How long the daemon's updates get to recover after the connection has returned. If they still
+/// fail then, people get the alarms that could not be sent during the outage.
+const RECONNECTION_TIME: Duration = Duration::from_mins(1);
 
 /// The notification targets of a configuration.
 pub(super) struct Notifications {
@@ -172,7 +173,7 @@ impl Notifications {
         self.ping(status, failure.as_deref());
 
         // The next run may be an hour away, so this one cannot wait for another check.
-        let due = self.take_due_alarms(status, 0);
+        let due = self.take_due_alarms(status, Duration::ZERO);
         // Otherwise, each run would send them again.
         if self.losses.is_saved() {
             for (target, alarms) in due {
@@ -193,7 +194,7 @@ impl Notifications {
     fn take_due_alarms(
         &mut self,
         status: &DaemonStatus,
-        reconnection_time: u64,
+        reconnection_time: Duration,
     ) -> BTreeMap<String, Vec<DueAlarm>> {
         self.note_alarms();
         self.losses.take_due_alarms(status, reconnection_time, |name| self.targets.contains(name))

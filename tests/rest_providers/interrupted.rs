@@ -35,6 +35,7 @@ use hyper::body::Bytes;
 use providers::{NEIGHBOUR, NameServer, Provider, RestFake, sorted};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
 use tokio::sync::Notify;
 
 const OLD: &str = "192.0.2.1";
@@ -311,7 +312,7 @@ fn round(update: Update, adapter: Adapter, network: Network, state: StateHandle)
         has_automatic_types: false,
         policy: RecordPolicy {
             on_no_address: CleanupPolicy::Delete,
-            grace: 0,
+            grace: Duration::ZERO,
             ..RecordPolicy::default()
         },
     };

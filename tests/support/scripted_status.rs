@@ -10,6 +10,7 @@ use dynflare_testkit::folder::Folder;
 use dynflare_testkit::harness::TestOutput;
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::sync::{mpsc, watch};
 
 pub(crate) fn now() -> Timestamp {
@@ -26,20 +27,26 @@ fn snapshot() -> DaemonStatus {
         values: Some(vec!["203.0.113.7".into()]),
         state: RecordState::Unchanged,
         right: true,
-        since: now().minus(3600),
-        changed: Some(now().minus(7500)),
+        since: now().minus(Duration::from_hours(1)),
+        changed: Some(now().minus(Duration::from_mins(125))),
         ..RecordStatus::default()
     };
     DaemonStatus {
         version: "0.1.0".into(),
         pid: 7,
-        started: now().minus(3600),
+        started: now().minus(Duration::from_hours(1)),
         at: now(),
         fine: Some(now()),
-        healthy_until: now().plus(900),
+        healthy_until: now().plus(Duration::from_mins(15)),
         // Far enough from the next minute for a slow machine.
-        round: Some(RoundStatus { at: now().minus(200), ..RoundStatus::default() }),
-        next: Some(NextRound { at: now().plus(160), cause: "schedule".into() }),
+        round: Some(RoundStatus {
+            at: now().minus(Duration::from_secs(200)),
+            ..RoundStatus::default()
+        }),
+        next: Some(NextRound {
+            at: now().plus(Duration::from_secs(160)),
+            cause: "schedule".into(),
+        }),
         records: vec![record],
         ..DaemonStatus::default()
     }

@@ -10,6 +10,7 @@ use dynflare_report::status::{
 };
 use dynflare_web_pages::status_server::status_pages;
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::sync::watch;
 
 pub(crate) fn now() -> Timestamp {
@@ -25,11 +26,11 @@ pub(crate) fn snapshot(now: Timestamp) -> DaemonStatus {
             rtype: "A".into(),
         },
         right,
-        since: now.minus(1000),
+        since: now.minus(Duration::from_secs(1000)),
         values: Some(vec!["203.0.113.7".into()]),
         state: if right { RecordState::Unchanged } else { RecordState::Failed },
         failures: if right { 0 } else { 3 },
-        changed: right.then_some(now.minus(1000)),
+        changed: right.then_some(now.minus(Duration::from_secs(1000))),
         confirmation: right.then(|| Confirmation {
             servers: 4,
             right: 4,
@@ -53,16 +54,16 @@ pub(crate) fn snapshot(now: Timestamp) -> DaemonStatus {
     DaemonStatus {
         version: "0.1.0".into(),
         pid: 4711,
-        started: now.minus(5000),
-        at: now.minus(3),
+        started: now.minus(Duration::from_secs(5000)),
+        at: now.minus(Duration::from_secs(3)),
         interval: Some(300),
-        fine: Some(now.minus(3)),
-        healthy_until: now.plus(900),
-        next: Some(NextRound { at: now.plus(297), cause: "schedule".into() }),
+        fine: Some(now.minus(Duration::from_secs(3))),
+        healthy_until: now.plus(Duration::from_mins(15)),
+        next: Some(NextRound { at: now.plus(Duration::from_secs(297)), cause: "schedule".into() }),
         addresses: vec![AddressStatus {
             family: 4,
             address: "203.0.113.7".parse().ok(),
-            since: Some(now.minus(1000)),
+            since: Some(now.minus(Duration::from_secs(1000))),
             verdict: AddressVerdict::Agreed,
             ..AddressStatus::default()
         }],

@@ -31,6 +31,7 @@ use crate::record::{AccountRrSetKey, Record, RrSet};
 use crate::saved_state::{PushCertainty, SavedState};
 use alloc::string::String;
 use alloc::vec::Vec;
+use core::time::Duration;
 
 pub mod admission;
 pub mod app_names;
@@ -50,12 +51,13 @@ pub use options::decide_with_changed_options;
 pub use rules::{RecordDecision, RecordFacts, RecordRole, decide_record};
 pub use takeover::{ExistingAddress, may_change_for_app, refuse_shared_name};
 
-/// How long name servers may need to publish an update, in seconds, in addition to the TTL.
-pub const PUBLICATION_TIME: u64 = 5 * 60;
+/// How long name servers may need to publish an update, in addition to the TTL.
+pub const PUBLICATION_TIME: Duration = Duration::from_mins(5);
 
 /// Whether name servers must return the values of an update that was accepted at `written`.
 pub fn is_published(written: Option<Timestamp>, ttl: u32, now: Timestamp) -> bool {
-    written.is_some_and(|written| now.distance(written) >= PUBLICATION_TIME + u64::from(ttl))
+    let delay = PUBLICATION_TIME + Duration::from_secs(ttl.into());
+    written.is_some_and(|written| now.distance(written) >= delay)
 }
 
 /// Why a name should have no values.
@@ -98,8 +100,8 @@ pub enum UpdateDecision {
     Keep(KeptRecords),
     /// They are changed.
     Change(PlannedChange),
-    /// They are deleted after this many seconds, unless an address reappears.
-    DeleteLater(u64),
+    /// They are deleted after this time, unless an address reappears.
+    DeleteLater(Duration),
     /// They do not allow an update.
     Refuse(PlanRefusal),
     /// A safety check prevents the change.
@@ -135,7 +137,7 @@ pub fn decide(input: &DecisionInput) -> UpdateDecision {
 
     if removal == Some(RemovalCause::NoAddress) {
         let remaining = state.absence_left(key, now, policy.grace);
-        if remaining > 0 {
+        if !remaining.is_zero() {
             return UpdateDecision::DeleteLater(remaining);
         }
     }

@@ -59,4 +59,4 @@ pub mod scheduler;
 mod serialization;
 mod timestamp;
 
-pub use timestamp::Timestamp;
+pub use timestamp::{Timestamp, whole_seconds};

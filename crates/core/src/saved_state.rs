@@ -25,6 +25,7 @@ use crate::serialization::is_default;
 use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::vec::Vec;
+use core::time::Duration;
 
 mod all_fields;
 mod apps;
@@ -78,8 +79,8 @@ pub use wide_votes::WideVoteResults;
 /// The name of the file in which the program keeps it.
 pub const STATE_FILE_NAME: &str = "memory.json";
 
-/// How long a change is stored, in seconds.
-pub const KEPT_FOR: u64 = 24 * 60 * 60;
+/// How long a change is stored.
+pub const KEPT_FOR: Duration = Duration::from_hours(24);
 
 /// How many changes of one record set are stored, and how many unconfirmed values.
 pub const KEPT: usize = 32;
@@ -375,16 +376,21 @@ impl SavedState {
         changes
     }
 
-    /// Notes that there is certainly no address now. Returns how many seconds are missing until
-    /// this has lasted for `grace` seconds.
-    pub fn note_absence(&mut self, key: &AccountRrSetKey, now: Timestamp, grace: u64) -> u64 {
+    /// Notes that there is certainly no address now. Returns how much time is missing until
+    /// this has lasted for `grace`.
+    pub fn note_absence(
+        &mut self,
+        key: &AccountRrSetKey,
+        now: Timestamp,
+        grace: Duration,
+    ) -> Duration {
         let absence = &mut self.entry_mut(key).absence;
         absence.insert(Absence::observed(*absence, now, grace)).left(grace)
     }
 
-    /// How many seconds are missing until there has certainly been no address for `grace` seconds,
+    /// How much time is missing until there has certainly been no address for `grace`,
     /// if there is none now.
-    pub fn absence_left(&self, key: &AccountRrSetKey, now: Timestamp, grace: u64) -> u64 {
+    pub fn absence_left(&self, key: &AccountRrSetKey, now: Timestamp, grace: Duration) -> Duration {
         let absence = self.rrsets.get(key).and_then(|entry| entry.absence);
         Absence::observed(absence, now, grace).left(grace)
     }
@@ -397,25 +403,25 @@ impl SavedState {
     }
 
     /// Notes that the managed values are outdated because there is no address. Returns whether this
-    /// has lasted for `grace` seconds.
+    /// has lasted for `grace`.
     pub fn note_values_outdated(
         &mut self,
         key: &AccountRrSetKey,
         now: Timestamp,
-        grace: u64,
+        grace: Duration,
     ) -> GraceState {
         let SavedRrSetState { left_over, left_over_since, .. } = self.entry_mut(key);
         if left_over.is_none() {
             *left_over_since = Some(now);
         }
 
-        let earlier = left_over.map(|absence| absence.left(grace));
+        let had_lasted = left_over.is_some_and(|absence| absence.left(grace).is_zero());
         let absence = Absence::observed(*left_over, now, grace);
         *left_over = Some(absence);
-        match (absence.left(grace), earlier) {
-            (0, Some(0)) => GraceState::Already,
-            (0, _) => GraceState::SinceNow,
-            _ => GraceState::NotYet,
+        match (absence.left(grace).is_zero(), had_lasted) {
+            (true, true) => GraceState::Already,
+            (true, false) => GraceState::SinceNow,
+            (false, _) => GraceState::NotYet,
         }
     }
 
@@ -446,7 +452,7 @@ impl SavedState {
     /// Forgets the apps that have ended, if their names have no managed records. This is the
     /// case after they were deleted, and if they were never created. A deletion must be reported
     /// first, because the round that has made it may still be running.
-    pub fn forget_ended_apps(&mut self, grace: u64) {
+    pub fn forget_ended_apps(&mut self, grace: Duration) {
         let mut ended = self.apps.requests(grace);
         ended.retain(|_, request| request.need == AppNeed::Ended);
         if ended.is_empty() {

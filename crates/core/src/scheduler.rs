@@ -47,6 +47,7 @@ pub use timing::{CalendarSchedule, LATE, RegularSchedule, SchedulerTiming};
 use crate::Timestamp;
 use crate::pacing::random::Random;
 use crate::pacing::{Debounce, MonotonicTime};
+use crate::whole_seconds;
 use alloc::collections::BTreeSet;
 use alloc::string::String;
 use alloc::vec;
@@ -252,10 +253,10 @@ impl Scheduler {
             return Timestamp::MAX;
         }
         let since = self.last_healthy.unwrap_or(self.started);
-        let minimum = since.plus(timing::HEALTHY_AT_LEAST.as_secs());
+        let minimum = since.plus(timing::HEALTHY_AT_LEAST);
         match &self.settings.timing.regular {
             RegularSchedule::Every(interval) => {
-                let spans = interval.as_secs().saturating_mul(u64::from(timing::HEALTHY_INTERVALS));
+                let spans = whole_seconds(*interval).saturating_mul(timing::HEALTHY_INTERVALS);
                 minimum.max(since.plus(spans))
             }
             RegularSchedule::Times(calendar) => {
@@ -263,7 +264,7 @@ impl Scheduler {
                 for _ in 0..timing::HEALTHY_INTERVALS {
                     until = calendar.next(until).unwrap_or(Timestamp::MAX);
                 }
-                minimum.max(until.plus(LATE.as_secs()))
+                minimum.max(until.plus(LATE))
             }
             RegularSchedule::EventsOnly
                 if self.jobs.iter().all(|job| job.up_to_date != Some(false)) =>

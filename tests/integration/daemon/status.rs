@@ -13,6 +13,7 @@ use dynflare_testkit::harness::wait_for;
 use dynflare_testkit::signal::Signal;
 use std::fs;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// The line of the record in the short list.
 const ROW: &str = "  home.example.org  A  203.0.113.7  changed 2 hours ago";
@@ -44,7 +45,9 @@ async fn status_check_prints_one_line_and_sets_the_exit_code() {
         healthy.stdout.starts_with("healthy: ") && healthy.stdout.lines().count() == 1,
         "{healthy:?}"
     );
-    daemon.status.send_modify(|status| Arc::make_mut(status).healthy_until = now().minus(1));
+    daemon.status.send_modify(|status| {
+        Arc::make_mut(status).healthy_until = now().minus(Duration::from_secs(1))
+    });
     let sick = daemon.asked(&["status", "--check"]).await.exits(1);
     assert!(sick.stdout.starts_with("not healthy: last successful check "), "{sick:?}");
     daemon.asked(&["status"]).await.exits(0);

@@ -67,7 +67,7 @@ fn ntfy(base: &str) -> NotificationSettings {
 
 fn recovered() -> HistoryEvent {
     event(HistoryEventDetails::Recovered {
-        since: THEN.minus(120),
+        since: THEN.minus(Duration::from_mins(2)),
         skipped: false,
         left_alone: false,
     })

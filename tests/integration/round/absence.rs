@@ -5,6 +5,7 @@ use dynflare_core::desired::record_policy::FamilyRequirement;
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::round::RoundMode;
+use std::time::Duration;
 
 fn both() -> [RrSetKey; 2] {
     [key("home.example.org", RecordType::A), key("home.example.org", RecordType::Aaaa)]
@@ -61,7 +62,9 @@ async fn rounds_without_v6(
             memory: saved_state,
             ..Play::new(account)
         };
-        let finished = Play { now: play.now.plus(300 * round), ..play }.records(&both()).await;
+        let finished = Play { now: play.now.plus(Duration::from_secs(300 * round)), ..play }
+            .records(&both())
+            .await;
         *found = outcomes(&finished)[1];
         saved_state = finished.saved_state;
     }
@@ -97,7 +100,7 @@ async fn a_record_deleted_by_the_user_is_no_longer_left_over() {
     let without = |seconds, saved_state| Play {
         v6: Says::NoRoute,
         need: FamilyRequirement::IfPresent,
-        now: Play::new(&account).now.plus(seconds),
+        now: Play::new(&account).now.plus(Duration::from_secs(seconds)),
         memory: saved_state,
         ..Play::new(&account)
     };

@@ -15,6 +15,7 @@ use dynflare_source::interface::local_network::LocalNetwork;
 use std::future::ready;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
 
 const HOME: &str = "home.example.org";
 const OWN: [&str; 2] = ["2001:db8::7", "203.0.113.7"];
@@ -180,7 +181,7 @@ async fn a_vpn_that_blocks_ipv6_does_not_delete_the_record() {
         need: FamilyRequirement::IfPresent,
         conditions: RecordPolicy {
             on_no_address: CleanupPolicy::Delete,
-            grace: 0,
+            grace: Duration::ZERO,
             ..RecordPolicy::default()
         },
         ..through_vpn(&account, state.clone())

@@ -162,7 +162,8 @@ async fn passes_both_changed_addresses_together_if_one_is_detected_later() {
     adapter.calls();
     let settled = finished.records.into_iter().filter_map(|record| record.desired).collect();
     let (v4, v6) = (Says::Address("203.0.113.8"), Says::Late("2001:db8::8"));
-    let changed = Play { v4, v6, settled, ..play(finished.saved_state, NOW.plus(60)) };
+    let changed =
+        Play { v4, v6, settled, ..play(finished.saved_state, NOW.plus(Duration::from_mins(1))) };
     let finished = changed.pushes(&both(), adapter.clone()).await;
     assert_eq!(outcomes(&finished), ["changed", "changed"]);
     assert_eq!(adapter.calls(), ["A=203.0.113.8+2001:db8::7 AAAA=2001:db8::8+203.0.113.7"]);
@@ -178,7 +179,10 @@ async fn a_new_family_is_sent_second_and_with_the_current_address_of_the_other()
     let saved_state = round(&adapter, &home(), SavedState::default(), NOW).await.saved_state;
     adapter.calls();
 
-    let changed = Play { v4: Says::Address("203.0.113.8"), ..play(saved_state, NOW.plus(60)) };
+    let changed = Play {
+        v4: Says::Address("203.0.113.8"),
+        ..play(saved_state, NOW.plus(Duration::from_mins(1)))
+    };
     changed.pushes(&both(), adapter.clone()).await;
     assert_eq!(adapter.calls(), ["A=203.0.113.8+", "AAAA=2001:db8::7+203.0.113.8"]);
 }
@@ -202,7 +206,7 @@ async fn sends_the_saved_address_of_a_family_that_is_currently_unknown() {
     let play = Play {
         v4: Says::Address("203.0.113.8"),
         v6: Says::Nothing,
-        ..play(saved_state, NOW.plus(60))
+        ..play(saved_state, NOW.plus(Duration::from_mins(1)))
     };
     let finished = play.pushes(&both(), adapter.clone()).await;
     assert_eq!(outcomes(&finished), ["changed", "not-agreed"]);
@@ -240,13 +244,16 @@ async fn waits_if_an_update_would_delete_the_other_familys_unknown_address() {
     // The update was not confirmed, so the name has either the first or the second address. Neither
     // may be sent as the current one.
     let saved_state = round(&adapter, &both(), SavedState::default(), NOW).await.saved_state;
-    let changed = Play { v4: Says::Address("203.0.113.8"), ..play(saved_state, NOW.plus(60)) };
+    let changed = Play {
+        v4: Says::Address("203.0.113.8"),
+        ..play(saved_state, NOW.plus(Duration::from_mins(1)))
+    };
     let saved_state = changed.pushes(&both(), adapter.doing(Does::Panics)).await.saved_state;
     adapter.calls();
     let undecided = Play {
         v4: Says::Nothing,
         v6: Says::Address("2001:db8::8"),
-        ..play(saved_state, NOW.plus(120))
+        ..play(saved_state, NOW.plus(Duration::from_mins(2)))
     };
     let finished = undecided.pushes(&both(), adapter.clone()).await;
     assert_eq!((outcomes(&finished), adapter.calls().len()), (vec!["not-agreed", "not-agreed"], 0));
@@ -260,7 +267,7 @@ async fn reports_a_saved_address_of_a_missing_family_as_left_over() {
         let alone = Play {
             v6: Says::NoRoute,
             need: FamilyRequirement::IfPresent,
-            ..play(saved_state, NOW.plus(at))
+            ..play(saved_state, NOW.plus(Duration::from_secs(at)))
         };
         let finished = alone.pushes(&both(), adapter.clone()).await;
         assert_eq!(outcomes(&finished), ["unchanged", expected], "{at}");
@@ -291,7 +298,7 @@ async fn does_not_wait_for_a_family_that_the_machine_does_not_have() {
         let undecided = Play {
             v4: Says::Address("203.0.113.8"),
             v6: Says::Nothing,
-            ..play(finished.saved_state, NOW.plus(60))
+            ..play(finished.saved_state, NOW.plus(Duration::from_mins(1)))
         };
         let finished = undecided.pushes(&both(), adapter.clone()).await;
         assert_eq!(
@@ -308,18 +315,21 @@ async fn sends_the_addresses_again_after_the_account_changed() {
     adapter.calls();
     let other = Scripted { settings: 1, ..adapter.clone() };
     // A follows while IPv6 is unknown, and AAAA keeps its saved address.
-    let undecided = Play { v6: Says::Nothing, ..play(saved_state, NOW.plus(60)) };
+    let undecided =
+        Play { v6: Says::Nothing, ..play(saved_state, NOW.plus(Duration::from_mins(1))) };
     let finished = undecided.pushes(&both(), other.clone()).await;
     assert_eq!(
         (outcomes(&finished), other.calls()),
         (vec!["changed", "not-agreed"], vec!["A=203.0.113.7+2001:db8::7".into()])
     );
-    let finished = round(&other, &both(), finished.saved_state, NOW.plus(120)).await;
+    let finished =
+        round(&other, &both(), finished.saved_state, NOW.plus(Duration::from_mins(2))).await;
     assert_eq!(
         (outcomes(&finished), other.calls()),
         (vec!["unchanged", "changed"], vec!["AAAA=2001:db8::7+203.0.113.7".into()])
     );
-    let finished = round(&other, &both(), finished.saved_state, NOW.plus(180)).await;
+    let finished =
+        round(&other, &both(), finished.saved_state, NOW.plus(Duration::from_mins(3))).await;
     assert_eq!((outcomes(&finished), other.calls().len()), (vec!["unchanged", "unchanged"], 0));
 }
 
@@ -333,10 +343,10 @@ async fn keeps_the_published_address_of_a_family_whose_change_is_blocked() {
     for at in 0..10 {
         let added = vec![format!("2001:db8::8:{at}")];
         let effect = PlanEffect { key: key.clone(), removed: Vec::new(), added, deletions: 0 };
-        saved_state.note_change(&Play::place(&key), &effect, NOW.plus(at));
+        saved_state.note_change(&Play::place(&key), &effect, NOW.plus(Duration::from_secs(at)));
     }
     let other = Scripted { settings: 1, ..adapter.clone() };
-    let finished = round(&other, &both(), saved_state, NOW.plus(120)).await;
+    let finished = round(&other, &both(), saved_state, NOW.plus(Duration::from_mins(2))).await;
     assert_eq!(
         (outcomes(&finished), other.calls()),
         (vec!["changed", "guarded"], vec!["A=203.0.113.7+2001:db8::7".into()])
@@ -348,9 +358,10 @@ async fn repeats_an_update_whose_account_was_not_saved() {
     let adapter = Scripted::default();
     let mut saved_state = SavedState::default();
     saved_state.note_published(&Play::place(&home()[0]), &["203.0.113.7".to_owned()], NOW);
-    let finished = round(&adapter, &home(), saved_state, NOW.plus(60)).await;
+    let finished = round(&adapter, &home(), saved_state, NOW.plus(Duration::from_mins(1))).await;
     assert_eq!(adapter.calls().len(), 1);
-    let finished = round(&adapter, &home(), finished.saved_state, NOW.plus(120)).await;
+    let finished =
+        round(&adapter, &home(), finished.saved_state, NOW.plus(Duration::from_mins(2))).await;
     assert_eq!((outcomes(&finished), adapter.calls().len()), (vec!["unchanged"], 0));
 }
 
@@ -361,15 +372,18 @@ async fn an_update_without_a_result_is_unconfirmed_and_repeated() {
         let finished = round(&adapter.doing(does), &home(), SavedState::default(), NOW).await;
         assert_eq!(outcomes(&finished), ["unconfirmed"], "{does:?}");
         assert_eq!(adapter.calls().len(), 1, "not again in the same round");
-        let held = round(&adapter, &home(), finished.saved_state, NOW.plus(59)).await;
+        let held =
+            round(&adapter, &home(), finished.saved_state, NOW.plus(Duration::from_secs(59))).await;
         assert_eq!(
             (outcomes(&held), adapter.calls().len()),
             (vec!["failed"], 0),
             "the minimum interval has not passed"
         );
-        let finished = round(&adapter, &home(), held.saved_state, NOW.plus(60)).await;
+        let finished =
+            round(&adapter, &home(), held.saved_state, NOW.plus(Duration::from_mins(1))).await;
         assert_eq!((outcomes(&finished), adapter.calls().len()), (vec!["changed"], 1));
-        let finished = round(&adapter, &home(), finished.saved_state, NOW.plus(600)).await;
+        let finished =
+            round(&adapter, &home(), finished.saved_state, NOW.plus(Duration::from_mins(10))).await;
         assert_eq!((outcomes(&finished), adapter.calls().len()), (vec!["unchanged"], 0));
     }
 }
@@ -382,10 +396,12 @@ async fn sends_nothing_to_a_refused_account_until_its_settings_change() {
     assert_eq!(outcomes(&refused), ["failed", "failed"]);
     adapter.calls();
     let year = 365 * 24 * 60 * 60;
-    let again = round(&adapter, &both(), refused.saved_state, NOW.plus(year)).await;
+    let again =
+        round(&adapter, &both(), refused.saved_state, NOW.plus(Duration::from_secs(year))).await;
     assert_eq!((outcomes(&again), adapter.calls().len()), (vec!["failed", "failed"], 0));
     let changed = Scripted { settings: 1, ..adapter.clone() };
-    let finished = round(&changed, &both(), again.saved_state, NOW.plus(year + 1)).await;
+    let finished =
+        round(&changed, &both(), again.saved_state, NOW.plus(Duration::from_secs(year + 1))).await;
     assert_eq!(outcomes(&finished), ["changed", "changed"]);
 }
 
@@ -400,9 +416,13 @@ async fn deletes_sent_addresses_on_shutdown_and_nothing_else() {
         conditions,
         ..play(saved_state, now)
     };
-    let gone = withdraw(saved_state, NOW.plus(60)).pushes(&home(), adapter.clone()).await;
+    let gone = withdraw(saved_state, NOW.plus(Duration::from_mins(1)))
+        .pushes(&home(), adapter.clone())
+        .await;
     assert_eq!((outcomes(&gone), adapter.calls()), (vec!["changed"], vec!["A=+".to_owned()]));
-    let gone = withdraw(gone.saved_state, NOW.plus(120)).pushes(&home(), adapter.clone()).await;
+    let gone = withdraw(gone.saved_state, NOW.plus(Duration::from_mins(2)))
+        .pushes(&home(), adapter.clone())
+        .await;
     assert_eq!((outcomes(&gone), adapter.calls().len()), (vec!["unchanged"], 0));
 }
 
@@ -413,13 +433,17 @@ async fn deletes_both_families_together_if_only_one_was_sent_with_the_new_passwo
     let saved_state = round(&adapter, &both(), SavedState::default(), NOW).await.saved_state;
 
     let adapter = Scripted { settings: 1, ..adapter };
-    let only_ipv4 = Play { v6: Says::Nothing, ..play(saved_state, NOW.plus(60)) };
+    let only_ipv4 =
+        Play { v6: Says::Nothing, ..play(saved_state, NOW.plus(Duration::from_mins(1))) };
     let saved_state = only_ipv4.pushes(&both(), adapter.clone()).await.saved_state;
     adapter.calls();
 
     let conditions = RecordPolicy { on_stop: CleanupPolicy::Delete, ..RecordPolicy::default() };
-    let stop =
-        Play { addresses: AddressInput::Withdrawn, conditions, ..play(saved_state, NOW.plus(120)) };
+    let stop = Play {
+        addresses: AddressInput::Withdrawn,
+        conditions,
+        ..play(saved_state, NOW.plus(Duration::from_mins(2)))
+    };
     stop.pushes(&both(), adapter.clone()).await;
     assert_eq!(adapter.calls(), ["A=+2001:db8::7 AAAA=+203.0.113.7"]);
 }
@@ -428,12 +452,18 @@ async fn deletes_both_families_together_if_only_one_was_sent_with_the_new_passwo
 async fn blocks_flapping_addresses_for_write_only_providers_too() {
     let adapter = Scripted::default();
     let saved_state = round(&adapter, &home(), SavedState::default(), NOW).await.saved_state;
-    let other = Play { v4: Says::Address("203.0.113.8"), ..play(saved_state, NOW.plus(60)) };
+    let other = Play {
+        v4: Says::Address("203.0.113.8"),
+        ..play(saved_state, NOW.plus(Duration::from_mins(1)))
+    };
     let saved_state = other.pushes(&home(), adapter.clone()).await.saved_state;
     adapter.calls();
-    let back = round(&adapter, &home(), saved_state, NOW.plus(120)).await;
+    let back = round(&adapter, &home(), saved_state, NOW.plus(Duration::from_mins(2))).await;
     assert_eq!((outcomes(&back), adapter.calls().len()), (vec!["changed"], 1));
-    let again = Play { v4: Says::Address("203.0.113.8"), ..play(back.saved_state, NOW.plus(180)) };
+    let again = Play {
+        v4: Says::Address("203.0.113.8"),
+        ..play(back.saved_state, NOW.plus(Duration::from_mins(3)))
+    };
     let again = again.pushes(&home(), adapter.clone()).await;
     assert_eq!((outcomes(&again), adapter.calls().len()), (vec!["guarded"], 0));
 }
@@ -451,8 +481,14 @@ async fn sends_the_address_again_after_outages_at_most_once_an_hour() {
     adapter.calls();
     let mut sent = Vec::new();
     for minute in (10..=130).step_by(10) {
-        saved_state = offline(&adapter, saved_state, NOW.plus(minute * 60).minus(60)).await;
-        let finished = round(&adapter, &home(), saved_state, NOW.plus(minute * 60)).await;
+        saved_state = offline(
+            &adapter,
+            saved_state,
+            NOW.plus(Duration::from_secs(minute * 60)).minus(Duration::from_mins(1)),
+        )
+        .await;
+        let finished =
+            round(&adapter, &home(), saved_state, NOW.plus(Duration::from_secs(minute * 60))).await;
         if !adapter.calls().is_empty() {
             sent.push((minute, outcomes(&finished)[0]));
         }
@@ -473,14 +509,16 @@ async fn an_interrupted_check_on_a_machine_with_one_family_is_no_outage() {
     let first = only_ipv6(SavedState::default(), NOW).pushes(&keys, adapter.clone()).await;
     assert_eq!(adapter.calls().len(), 1);
 
-    let check = only_ipv6(first.saved_state, NOW.plus(300));
+    let check = only_ipv6(first.saved_state, NOW.plus(Duration::from_mins(5)));
     let interrupt = check.interrupt.clone();
     let (interrupted, ()) = tokio::join!(check.pushes(&keys, adapter.clone()), async {
         tokio::time::sleep(Duration::from_millis(100)).await;
         interrupt.set();
     });
 
-    only_ipv6(interrupted.saved_state, NOW.plus(600)).pushes(&keys, adapter.clone()).await;
+    only_ipv6(interrupted.saved_state, NOW.plus(Duration::from_mins(10)))
+        .pushes(&keys, adapter.clone())
+        .await;
     assert_eq!(adapter.calls().len(), 0);
 }
 
@@ -489,14 +527,15 @@ async fn an_outage_directly_after_an_update_is_no_failure() {
     let adapter = Scripted::default();
     let saved_state = round(&adapter, &home(), SavedState::default(), NOW).await.saved_state;
     adapter.calls();
-    let saved_state = offline(&adapter, saved_state, NOW.plus(30)).await;
-    let finished = round(&adapter, &home(), saved_state, NOW.plus(59)).await;
+    let saved_state = offline(&adapter, saved_state, NOW.plus(Duration::from_secs(30))).await;
+    let finished = round(&adapter, &home(), saved_state, NOW.plus(Duration::from_secs(59))).await;
     assert_eq!(
         (outcomes(&finished), adapter.calls().len()),
         (vec!["unchanged"], 0),
         "the minimum interval"
     );
-    let finished = round(&adapter, &home(), finished.saved_state, NOW.plus(60)).await;
+    let finished =
+        round(&adapter, &home(), finished.saved_state, NOW.plus(Duration::from_mins(1))).await;
     assert_eq!((outcomes(&finished), adapter.calls().len()), (vec!["changed"], 1));
 }
 
@@ -534,8 +573,9 @@ async fn ignores_the_name_servers_for_a_name_that_they_do_not_publish() {
     let adapter = Scripted { is_outside_dns: true, ..Scripted::default() };
     let first = round(&adapter, &home(), SavedState::default(), NOW).await.saved_state;
     let name_servers = Some(name_server(Some(&[OLD])).await);
-    let finished =
-        Play { name_servers, ..play(first, NOW.plus(3600)) }.pushes(&home(), adapter.clone()).await;
+    let finished = Play { name_servers, ..play(first, NOW.plus(Duration::from_hours(1))) }
+        .pushes(&home(), adapter.clone())
+        .await;
     assert_eq!((outcomes(&finished), adapter.calls().len()), (vec!["unchanged"], 1));
     assert_eq!(finished.records[0].notes, []);
 }
@@ -559,14 +599,16 @@ async fn sends_the_address_again_if_the_name_servers_return_another_one() {
         (Some(&[OLD, NEW]), KnowledgeOrigin::Provider),
     ] {
         let (outcome, calls, finished) =
-            check(addresses, RoundMode::Apply, first.clone(), NOW.plus(HOUR)).await;
+            check(addresses, RoundMode::Apply, first.clone(), NOW.plus(Duration::from_hours(1)))
+                .await;
         assert_eq!((outcome, calls), ("unchanged", 0), "{addresses:?}");
         assert!(finished.records[0].notes.is_empty(), "{addresses:?}");
         // After a useful answer, the daemon asks again when the audit is due.
         assert_eq!(finished.records[0].knowledge_origin, origin, "{addresses:?}");
     }
     let other = Some(&[OLD][..]);
-    let (outcome, calls, _) = check(other, RoundMode::Apply, first.clone(), NOW.plus(299)).await;
+    let (outcome, calls, _) =
+        check(other, RoundMode::Apply, first.clone(), NOW.plus(Duration::from_secs(299))).await;
     assert_eq!(
         (outcome, calls),
         ("unchanged", 0),
@@ -577,7 +619,7 @@ async fn sends_the_address_again_if_the_name_servers_return_another_one() {
     let before_audit = Play {
         name_servers,
         settled: settled.into_iter().collect(),
-        ..play(first.clone(), NOW.plus(HOUR))
+        ..play(first.clone(), NOW.plus(Duration::from_hours(1)))
     };
     let finished = before_audit.pushes(&home(), adapter.clone()).await;
     assert_eq!(
@@ -585,11 +627,15 @@ async fn sends_the_address_again_if_the_name_servers_return_another_one() {
         (vec!["unchanged"], 0),
         "no audit is due"
     );
-    let (outcome, calls, _) = check(other, RoundMode::Plan, first.clone(), NOW.plus(HOUR)).await;
+    let (outcome, calls, _) =
+        check(other, RoundMode::Plan, first.clone(), NOW.plus(Duration::from_hours(1))).await;
     assert_eq!((outcome, calls), ("pending", 0));
 
-    let proven =
-        with_dns_state(check(Some(&[NEW]), RoundMode::Apply, first.clone(), NOW.plus(1)).await.2);
+    let proven = with_dns_state(
+        check(Some(&[NEW]), RoundMode::Apply, first.clone(), NOW.plus(Duration::from_secs(1)))
+            .await
+            .2,
+    );
     let growing = [1, 1, 0, 1, 0, 0, 0, 1];
     for (start, in_dns, expected) in [
         (&proven, other, growing),
@@ -602,8 +648,13 @@ async fn sends_the_address_again_if_the_name_servers_return_another_one() {
         let mut sent = Vec::new();
         for hour in 1..=8 {
             saved_state.lift_suspensions_in(&ReleaseScope::ALL);
-            let (_, calls, finished) =
-                check(in_dns, RoundMode::Apply, saved_state, NOW.plus(hour * HOUR)).await;
+            let (_, calls, finished) = check(
+                in_dns,
+                RoundMode::Apply,
+                saved_state,
+                NOW.plus(Duration::from_secs(hour * HOUR)),
+            )
+            .await;
             let event = &finished.records[0];
             assert!(event.desired.is_some() && !event.detections.is_empty());
 
@@ -641,8 +692,11 @@ async fn a_forced_round_sends_the_address_again_at_most_hourly_unless_dns_has_it
         for seconds in [60, 120, 3660] {
             saved_state.lift_suspensions_in(&ReleaseScope::ALL);
             let name_servers = Some(name_server(in_dns).await);
-            let forced =
-                Play { name_servers, is_forced: true, ..play(saved_state, NOW.plus(seconds)) };
+            let forced = Play {
+                name_servers,
+                is_forced: true,
+                ..play(saved_state, NOW.plus(Duration::from_secs(seconds)))
+            };
             saved_state = forced.pushes(&home(), adapter.clone()).await.saved_state;
             sent.push(adapter.calls().len());
         }
@@ -656,7 +710,8 @@ async fn a_refusal_without_an_end_promises_no_next_attempt() {
     let refused = round(&adapter, &home(), SavedState::default(), NOW).await;
     assert!(refused.records[0].provider.is_suspended());
 
-    let later = round(&adapter, &home(), refused.saved_state, NOW.plus(600)).await;
+    let later =
+        round(&adapter, &home(), refused.saved_state, NOW.plus(Duration::from_mins(10))).await;
     assert!(later.records[0].provider.is_suspended());
 }
 
@@ -666,8 +721,11 @@ async fn a_silent_name_server_does_not_delay_a_changed_address() {
     let saved_state = round(&adapter, &both(), SavedState::default(), NOW).await.saved_state;
     adapter.calls();
     let name_servers = Some(name_server(None).await);
-    let changed =
-        Play { v6: Says::Late("2001:db8::8"), name_servers, ..play(saved_state, NOW.plus(3600)) };
+    let changed = Play {
+        v6: Says::Late("2001:db8::8"),
+        name_servers,
+        ..play(saved_state, NOW.plus(Duration::from_hours(1)))
+    };
     let began = Instant::now();
     let time_of_call = async {
         while adapter.calls().is_empty() {

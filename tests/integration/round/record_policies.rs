@@ -9,6 +9,7 @@ use dynflare_core::plan::{KnownValues, PlanNote};
 use dynflare_core::record::{RecordType, RrSet, RrSetKey};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::round::{AddressInput, RoundMode};
+use std::time::Duration;
 
 const NOW: Timestamp = Timestamp::from_secs(1_000_000);
 
@@ -27,7 +28,7 @@ fn created(values: &[&str]) -> SavedState {
     saved_state.note_known(
         &Play::place(&home()[0]),
         &KnownValues::new(values.clone(), values),
-        NOW.minus(86_400),
+        NOW.minus(Duration::from_hours(24)),
     );
     saved_state
 }
@@ -51,25 +52,26 @@ async fn deletes_a_record_without_an_address_after_the_grace_period() {
     account.record("home.example.org", "203.0.113.1");
     let mut saved_state = created(&["203.0.113.1"]);
     for at in [0, 200, 400] {
-        let finished = without(&account, saved_state, NOW.plus(at)).await;
+        let finished = without(&account, saved_state, NOW.plus(Duration::from_secs(at))).await;
         assert_eq!(outcomes(&finished), ["grace"], "{at}");
         saved_state = finished.saved_state;
     }
-    let finished = without(&account, saved_state, NOW.plus(600)).await;
+    let finished = without(&account, saved_state, NOW.plus(Duration::from_mins(10))).await;
     assert_eq!(outcomes(&finished), ["changed"]);
     assert_eq!(account.contents("home.example.org"), Vec::<String>::new());
-    let finished = without(&account, finished.saved_state, NOW.plus(900)).await;
+    let finished = without(&account, finished.saved_state, NOW.plus(Duration::from_mins(15))).await;
     assert_eq!(outcomes(&finished), ["unchanged"], "the record is already deleted");
     let play = Play {
         conditions: deleting(),
         memory: finished.saved_state,
-        now: NOW.plus(901),
+        now: NOW.plus(Duration::from_secs(901)),
         ..Play::new(&account)
     };
     let finished = play.records(&home()).await;
     assert_eq!(outcomes(&finished), ["changed"], "the record is created again with the address");
     account.record("home.example.org", "203.0.113.1");
-    let finished = without(&account, finished.saved_state, NOW.plus(902)).await;
+    let finished =
+        without(&account, finished.saved_state, NOW.plus(Duration::from_secs(902))).await;
     assert_eq!(outcomes(&finished), ["grace"], "a new absence starts a new grace period");
 }
 
@@ -77,8 +79,8 @@ async fn deletes_a_record_without_an_address_after_the_grace_period() {
 async fn deletes_nothing_by_default_or_if_the_absence_is_not_certain() {
     for (v4, conditions) in [
         (Says::NoAddress, RecordPolicy::default()),
-        (Says::NoRoute, RecordPolicy { grace: 0, ..deleting() }),
-        (Says::Nothing, RecordPolicy { grace: 0, ..deleting() }),
+        (Says::NoRoute, RecordPolicy { grace: Duration::ZERO, ..deleting() }),
+        (Says::Nothing, RecordPolicy { grace: Duration::ZERO, ..deleting() }),
     ] {
         let account = Account::default();
         account.record("home.example.org", "203.0.113.1");
@@ -94,17 +96,18 @@ async fn an_unknown_address_restarts_the_grace_period() {
     account.record("home.example.org", "203.0.113.1");
     let mut saved_state = created(&["203.0.113.1"]);
     for at in [0, 300] {
-        saved_state = without(&account, saved_state, NOW.plus(at)).await.saved_state;
+        saved_state =
+            without(&account, saved_state, NOW.plus(Duration::from_secs(at))).await.saved_state;
     }
     let silent = Play {
         v4: Says::Nothing,
         memory: saved_state,
-        now: NOW.plus(400),
+        now: NOW.plus(Duration::from_secs(400)),
         conditions: deleting(),
         ..Play::new(&account)
     };
     let saved_state = silent.records(&home()).await.saved_state;
-    let finished = without(&account, saved_state, NOW.plus(700)).await;
+    let finished = without(&account, saved_state, NOW.plus(Duration::from_secs(700))).await;
     assert_eq!(outcomes(&finished), ["grace"]);
     assert_eq!(account.contents("home.example.org"), ["203.0.113.1"]);
 }
@@ -115,7 +118,8 @@ async fn plan_shows_a_pending_deletion_and_changes_no_state() {
     account.record("home.example.org", "203.0.113.1");
     let mut saved_state = created(&["203.0.113.1"]);
     for at in [0, 300] {
-        saved_state = without(&account, saved_state, NOW.plus(at)).await.saved_state;
+        saved_state =
+            without(&account, saved_state, NOW.plus(Duration::from_secs(at))).await.saved_state;
     }
     let plan = |now| Play {
         v4: Says::NoAddress,
@@ -125,9 +129,9 @@ async fn plan_shows_a_pending_deletion_and_changes_no_state() {
         conditions: deleting(),
         ..Play::new(&account)
     };
-    let finished = plan(NOW.plus(500)).records(&home()).await;
+    let finished = plan(NOW.plus(Duration::from_secs(500))).records(&home()).await;
     assert_eq!((outcomes(&finished), &finished.saved_state), (vec!["grace"], &saved_state));
-    let finished = plan(NOW.plus(600)).records(&home()).await;
+    let finished = plan(NOW.plus(Duration::from_mins(10))).records(&home()).await;
     assert_eq!((outcomes(&finished), &finished.saved_state), (vec!["pending"], &saved_state));
     assert_eq!(account.contents("home.example.org"), ["203.0.113.1"]);
 }
@@ -139,7 +143,7 @@ async fn does_not_delete_more_managed_records_than_the_template_creates() {
     account.record("home.example.org", "203.0.113.2");
     let saved_state = created(&["203.0.113.1", "203.0.113.2"]);
     let play = Play {
-        conditions: RecordPolicy { grace: 0, ..deleting() },
+        conditions: RecordPolicy { grace: Duration::ZERO, ..deleting() },
         memory: saved_state,
         ..Play::new(&account)
     };
@@ -198,9 +202,13 @@ async fn keeps_a_marked_record_that_dynflare_may_not_have_created_and_explains_i
     assert_eq!(outcomes(&found), ["absent"]);
     let mut saved_state = found.saved_state;
     for at in [300, 600] {
-        saved_state = without(&account, saved_state, NOW.plus(at)).await.saved_state;
+        saved_state =
+            without(&account, saved_state, NOW.plus(Duration::from_secs(at))).await.saved_state;
     }
-    assert_eq!(outcomes(&without(&account, saved_state, NOW.plus(900)).await), ["left-over"]);
+    assert_eq!(
+        outcomes(&without(&account, saved_state, NOW.plus(Duration::from_mins(15))).await),
+        ["left-over"]
+    );
     assert_eq!(account.contents("home.example.org"), ["203.0.113.7"]);
 }
 
@@ -316,14 +324,17 @@ async fn rewrites_an_up_to_date_rrset_after_the_refresh_interval() {
     let play = |saved_state, now| Play {
         memory: saved_state,
         now,
-        conditions: RecordPolicy { refresh_after: Some(3_600), ..RecordPolicy::default() },
+        conditions: RecordPolicy {
+            refresh_after: Some(Duration::from_hours(1)),
+            ..RecordPolicy::default()
+        },
         ..Play::new(&account)
     };
     let mut saved_state = SavedState::default();
     for (at, expected, written) in
         [(0, "changed", 1), (3_599, "unchanged", 1), (3_600, "changed", 2), (7_199, "unchanged", 2)]
     {
-        let finished = play(saved_state, NOW.plus(at)).sets(&home()).await;
+        let finished = play(saved_state, NOW.plus(Duration::from_secs(at))).sets(&home()).await;
         assert_eq!(
             (outcomes(&finished), account.held().written),
             (vec![expected], written),
@@ -332,20 +343,23 @@ async fn rewrites_an_up_to_date_rrset_after_the_refresh_interval() {
         saved_state = finished.saved_state;
     }
     account.writing("home.example.org", &[Write::Forgotten, Write::Done]);
-    let finished = play(saved_state, NOW.plus(10_000)).sets(&home()).await;
+    let finished = play(saved_state, NOW.plus(Duration::from_secs(10_000))).sets(&home()).await;
     assert_eq!(
         (outcomes(&finished), account.held().written),
         (vec!["changed"], 4),
         "the result was unknown, so the write is repeated"
     );
-    let finished = play(SavedState::default(), NOW.plus(10_001)).sets(&home()).await;
+    let finished =
+        play(SavedState::default(), NOW.plus(Duration::from_secs(10_001))).sets(&home()).await;
     assert_eq!(
         outcomes(&finished),
         ["changed"],
         "the age of the RRset is unknown without saved state"
     );
     assert_eq!(
-        outcomes(&play(finished.saved_state, NOW.plus(10_002)).sets(&home()).await),
+        outcomes(
+            &play(finished.saved_state, NOW.plus(Duration::from_secs(10_002))).sets(&home()).await
+        ),
         ["unchanged"]
     );
 }
@@ -355,7 +369,8 @@ async fn does_not_refresh_an_rrset_right_after_an_unconfirmed_change() {
     let account = Account::default();
     account.held().sets.insert(home()[0].clone(), set(&["203.0.113.1"]));
     account.writing("home.example.org", &[Write::DonePanic, Write::Done]);
-    let conditions = RecordPolicy { refresh_after: Some(3_600), ..RecordPolicy::default() };
+    let conditions =
+        RecordPolicy { refresh_after: Some(Duration::from_hours(1)), ..RecordPolicy::default() };
     let finished = Play { conditions, ..Play::new(&account) }.sets(&home()).await;
     assert_eq!((outcomes(&finished), account.held().written), (vec!["changed"], 1));
     assert_eq!(account.held().sets[&home()[0]].values, ["203.0.113.7"]);

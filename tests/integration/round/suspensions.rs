@@ -111,7 +111,7 @@ struct SpacedRounds {
     now: Timestamp,
     address: &'static str,
     ipv6: &'static str,
-    refresh_after: Option<u64>,
+    refresh_after: Option<Duration>,
     /// What DNS returns for `home`. `None` if it is not asked.
     in_dns: Option<&'static [&'static str]>,
     answering_servers: usize,
@@ -141,7 +141,7 @@ impl SpacedRounds {
 
     /// Runs a round with these records, and returns its requests.
     async fn run(&mut self, records: &[&str]) -> Vec<String> {
-        self.now = self.now.plus(600);
+        self.now = self.now.plus(Duration::from_mins(10));
         let keys: Vec<RrSetKey> = records.iter().map(|record| record_key(record)).collect();
         let mut play = Play {
             memory: self.state.clone(),
@@ -164,7 +164,7 @@ impl SpacedRounds {
 
     /// Runs a round for `home` a minute after the last one, and returns the number of requests.
     async fn run_soon(&mut self, address: &'static str, reply: Option<Reply>) -> usize {
-        self.now = self.now.minus(540);
+        self.now = self.now.minus(Duration::from_mins(9));
         self.address = address;
         self.provider.refusal = reply.map(|reply| ("", reply));
         self.run(&["home A"]).await.len()
@@ -183,7 +183,7 @@ impl SpacedRounds {
     /// Gives the state the suspension that an earlier version has saved after this record was
     /// refused.
     fn refuse_as_earlier_version(&mut self, record: &str, (class, scope): Reply) {
-        self.now = self.now.plus(600);
+        self.now = self.now.plus(Duration::from_mins(10));
         let key = Play::place(&record_key(record));
         self.state.note_push(&key, self.now);
         self.state.note_push_refused(&key, None);
@@ -329,7 +329,7 @@ async fn an_unknown_name_resumes_once_dns_has_lacked_it_and_has_it_again() {
         assert_eq!(home.run(&["home A"]).await, [""; 0]);
         assert_eq!(home.outcomes(), ["failed"], "the next address would not be sent");
 
-        home.now = home.now.plus(HOUR);
+        home.now = home.now.plus(Duration::from_hours(1));
         home.address = "203.0.113.9";
         assert_eq!(home.run(&["home A"]).await.len(), usize::from(has_been_missing));
         assert_eq!(home.outcomes(), [if has_been_missing { "changed" } else { "failed" }]);
@@ -408,7 +408,7 @@ async fn dns_settles_no_first_update_no_refresh_and_no_other_address() {
     first.state = SavedState::default();
 
     let mut refreshed = SpacedRounds::new(PushFamilyScope::OneFamily).await;
-    refreshed.refresh_after = Some(60);
+    refreshed.refresh_after = Some(Duration::from_mins(1));
 
     let mut returned = SpacedRounds::new(PushFamilyScope::OneFamily).await;
     returned.provider.refusal = Some(("", TIMEOUT));
@@ -439,7 +439,7 @@ async fn a_waiting_unclear_record_goes_along_with_the_next_request_for_its_name(
         requests.push(home.run(&both).await.len());
     }
     assert_eq!(requests, [1, 1, 1, 0]);
-    home.now = home.now.minus(300);
+    home.now = home.now.minus(Duration::from_mins(5));
 
     home.address = "203.0.113.8";
     assert_eq!(home.run(&both).await, ["home A AAAA"]);
@@ -456,7 +456,7 @@ async fn a_paused_record_goes_along_with_the_other_family_unless_it_was_refused_
         home.address = NEXT;
         home.run(&both).await;
 
-        home.now = home.now.minus(540);
+        home.now = home.now.minus(Duration::from_mins(9));
         home.provider.refusal = None;
         home.ipv6 = "2001:db8::8";
         assert_eq!(home.run(&both).await, [request], "{reply:?}");
@@ -469,7 +469,7 @@ async fn an_unclear_correction_that_dns_shows_ends_the_difference() {
     home.in_dns = Some(&[NEW]);
     home.run(&["home A"]).await;
 
-    home.now = home.now.plus(HOUR);
+    home.now = home.now.plus(Duration::from_hours(1));
     home.in_dns = Some(&[NEXT]);
     home.provider.refusal = Some(("", TIMEOUT));
     assert_eq!(home.run(&["home A"]).await, ["home A"]);
@@ -536,14 +536,14 @@ async fn dns_does_not_settle_a_returning_address_before_it_can_show_the_one_in_b
         home.address = NEW;
         for _ in 0..2 {
             // A minute later.
-            home.now = home.now.minus(540);
+            home.now = home.now.minus(Duration::from_mins(9));
             assert_eq!(home.run(&["home A"]).await, ["home A"], "{reply_in_between:?}");
         }
 
-        home.now = home.now.plus(HOUR / 2);
+        home.now = home.now.plus(Duration::from_secs(HOUR / 2));
         assert_eq!(home.run(&["home A"]).await, ["home A"], "{reply_in_between:?}");
 
-        home.now = home.now.plus(HOUR / 2);
+        home.now = home.now.plus(Duration::from_secs(HOUR / 2));
         assert_eq!(home.run(&["home A"]).await, [""; 0], "{reply_in_between:?}");
         assert_eq!(home.outcomes(), [outcome]);
     }
@@ -553,7 +553,7 @@ async fn dns_does_not_settle_a_returning_address_before_it_can_show_the_one_in_b
 async fn dns_does_not_settle_an_address_that_it_may_have_from_an_earlier_unclear_update() {
     for reply_in_between in [None, Some(TIMEOUT)] {
         let mut home = SpacedRounds::new(PushFamilyScope::OneFamily).await;
-        home.now = home.now.plus(HOUR);
+        home.now = home.now.plus(Duration::from_hours(1));
         home.run_soon(NEXT, Some(TIMEOUT)).await;
         home.run_soon(NEW, reply_in_between).await;
 
@@ -567,7 +567,7 @@ async fn dns_does_not_settle_an_address_that_it_may_have_from_an_earlier_unclear
 #[dynflare_testkit::test(start_paused)]
 async fn dns_does_not_settle_an_update_soon_after_one_whose_values_were_not_saved() {
     let mut home = SpacedRounds::new(PushFamilyScope::OneFamily).await;
-    home.now = home.now.plus(HOUR);
+    home.now = home.now.plus(Duration::from_hours(1));
     home.state.note_push(&Play::place(&record_key("home A")), home.now);
 
     home.in_dns = Some(&[NEW]);
@@ -596,7 +596,7 @@ async fn the_only_server_that_answers_settles_a_new_address_but_not_a_returning_
             home.run_soon(NEXT, reply_in_between).await;
             home.run_soon(address[0], Some(SERVER_ERROR)).await;
 
-            home.now = home.now.plus(HOUR);
+            home.now = home.now.plus(Duration::from_hours(1));
             (home.in_dns, home.answering_servers) = (Some(address.as_slice()), 1);
             let sent = home.run(&["home A"]).await.len();
             assert_eq!(sent, requests, "{address:?} after {reply_in_between:?}");
@@ -610,7 +610,7 @@ async fn a_returning_address_that_slow_dns_has_settled_is_corrected_at_once() {
     home.in_dns = Some(&[NEW]);
     home.run_soon(NEXT, Some(TIMEOUT)).await;
     home.run_soon(NEW, Some(SERVER_ERROR)).await;
-    home.now = home.now.plus(HOUR);
+    home.now = home.now.plus(Duration::from_hours(1));
     assert_eq!(home.run(&["home A"]).await, [""; 0]);
 
     home.provider.refusal = None;

@@ -5,6 +5,7 @@ use crate::support::scripted_dns::{HOME, NEW, OLD, Place, answer};
 use dynflare_core::record::RecordType;
 use dynflare_core::saved_state::SavedState;
 use std::net::Ipv4Addr;
+use std::time::Duration;
 
 const FURTHER: &str = "192.0.2.80";
 
@@ -58,7 +59,11 @@ async fn a_deleted_record_is_only_called_unlisted_if_dns_keeps_it_for_half_an_ho
 
     let start = Play::new(&account).now;
     for (minutes, expected) in [(60, &[][..]), (89, &[]), (150, &[FURTHER])] {
-        let play = Play { memory, now: start.plus(minutes * 60), ..Play::new(&account) };
+        let play = Play {
+            memory,
+            now: start.plus(Duration::from_secs(minutes * 60)),
+            ..Play::new(&account)
+        };
         let (unlisted, state) = check(play, &place).await;
         assert_eq!(unlisted, expected, "after {minutes} minutes");
         memory = state;

@@ -5,6 +5,7 @@ use crate::support::scripted_status::{Played, now};
 use dynflare_messages::record::RecordIdentity;
 use dynflare_report::status::{RecordState, RecordStatus};
 use std::sync::Arc;
+use std::time::Duration;
 
 #[dynflare_testkit::test]
 async fn verbose_output_has_columns_at_a_wide_terminal_and_blocks_at_a_narrow_one() {
@@ -18,7 +19,7 @@ async fn verbose_output_has_columns_at_a_wide_terminal_and_blocks_at_a_narrow_on
             },
             state: RecordState::Failed,
             failures: 2,
-            since: now().minus(3600),
+            since: now().minus(Duration::from_hours(1)),
             cause: Some("the token was rejected".into()),
             ..RecordStatus::default()
         };

@@ -15,6 +15,7 @@ use dynflare_web_pages::page::RecentEvents;
 use dynflare_web_pages::status_server::status_pages::{self, StatusPageData};
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::sync::watch;
 
 pub(crate) fn now() -> Timestamp {
@@ -35,8 +36,8 @@ fn record(name: &str, rtype: &str, value: &str, now: Timestamp) -> RecordStatus 
         values: Some(vec![value.into()]),
         state: RecordState::Unchanged,
         right: true,
-        since: now.minus(9 * DAY),
-        changed: Some(now.minus(7 * HOUR).minus(700)),
+        since: now.minus(Duration::from_hours(9 * 24)),
+        changed: Some(now.minus(Duration::from_hours(7)).minus(Duration::from_secs(700))),
         confirmation: Some(Confirmation {
             servers: 4,
             right: 4,
@@ -64,7 +65,7 @@ fn recent(now: Timestamp, base: u64, missed: &[u64]) -> Vec<DetectionSummary> {
     let took = |number: u64| base + number * 37 % 61 + if number % 23 == 5 { base * 6 } else { 0 };
     (0..96)
         .map(|number| DetectionSummary {
-            at: now.minus((96 - number) * 300),
+            at: now.minus(Duration::from_secs((96 - number) * 300)),
             took_ms: if missed.contains(&number) { 12_000 } else { took(number) },
             agreed: !missed.contains(&number),
         })
@@ -75,8 +76,8 @@ fn address(family: u8, address: &str, now: Timestamp) -> AddressStatus {
     AddressStatus {
         family,
         address: address.parse::<IpAddr>().ok(),
-        since: Some(now.minus(7 * HOUR).minus(702)),
-        agreed_at: Some(now.minus(42)),
+        since: Some(now.minus(Duration::from_hours(7)).minus(Duration::from_secs(702))),
+        agreed_at: Some(now.minus(Duration::from_secs(42))),
         verdict: AddressVerdict::Agreed,
         panel: 5,
         quorum: 3,
@@ -96,7 +97,11 @@ pub(crate) fn ordinary(now: Timestamp) -> DaemonStatus {
         ],
         recent: [
             recent(now, 90, &[40]),
-            vec![DetectionSummary { at: now.minus(42), took_ms: 114, agreed: true }],
+            vec![DetectionSummary {
+                at: now.minus(Duration::from_secs(42)),
+                took_ms: 114,
+                agreed: true,
+            }],
         ]
         .concat(),
         ..address(4, "203.0.113.77", now)
@@ -109,7 +114,11 @@ pub(crate) fn ordinary(now: Timestamp) -> DaemonStatus {
         ],
         recent: [
             recent(now, 45, &[]),
-            vec![DetectionSummary { at: now.minus(42), took_ms: 54, agreed: true }],
+            vec![DetectionSummary {
+                at: now.minus(Duration::from_secs(42)),
+                took_ms: 54,
+                agreed: true,
+            }],
         ]
         .concat(),
         ..address(6, "2001:db8:77:1:21f:5bff:fe3c:9d02", now)
@@ -137,7 +146,8 @@ pub(crate) fn ordinary(now: Timestamp) -> DaemonStatus {
         name: name.into(),
         watching: true,
         fired,
-        last: (fired > 0).then_some(now.minus(7 * HOUR).minus(705)),
+        last: (fired > 0)
+            .then_some(now.minus(Duration::from_hours(7)).minus(Duration::from_secs(705))),
         ..TriggerStatus::default()
     };
     let blind = TriggerStatus {
@@ -148,19 +158,19 @@ pub(crate) fn ordinary(now: Timestamp) -> DaemonStatus {
     DaemonStatus {
         version: "0.1.0".into(),
         pid: 4711,
-        started: now.minus(9 * DAY).minus(3 * HOUR),
-        at: now.minus(1),
+        started: now.minus(Duration::from_hours(9 * 24)).minus(Duration::from_hours(3)),
+        at: now.minus(Duration::from_secs(1)),
         interval: Some(300),
         sentinel_interval: Some(30),
-        fine: Some(now.minus(42)),
-        healthy_until: now.plus(900),
+        fine: Some(now.minus(Duration::from_secs(42))),
+        healthy_until: now.plus(Duration::from_mins(15)),
         round: Some(RoundStatus {
-            at: now.minus(42),
+            at: now.minus(Duration::from_secs(42)),
             took_ms: 131,
             cause: "schedule".into(),
             fine: true,
         }),
-        next: Some(NextRound { at: now.plus(258), cause: "schedule".into() }),
+        next: Some(NextRound { at: now.plus(Duration::from_secs(258)), cause: "schedule".into() }),
         addresses: vec![v4, v6],
         records: vec![
             record("home.example.org", "A", "203.0.113.77", now),
@@ -198,11 +208,11 @@ pub(crate) fn troubled(now: Timestamp) -> DaemonStatus {
         vec![ProblemKey::Refusal { reason: RefusalReason::OtherValues }];
     status.config_mistake =
         Some("dynflare.toml:12: unknown key `pannel`; did you mean `panel`?".to_owned());
-    status.healthy_until = now.minus(60);
-    status.fine = Some(now.minus(25 * 60));
+    status.healthy_until = now.minus(Duration::from_mins(1));
+    status.fine = Some(now.minus(Duration::from_mins(25)));
     let v6 = &mut status.addresses[1];
     v6.verdict = AddressVerdict::Split;
-    v6.agreed_at = Some(now.minus(25 * 60));
+    v6.agreed_at = Some(now.minus(Duration::from_mins(25)));
     v6.ballots = vec![
         said("ipify", "ipify", "2001:db8:77:1:21f:5bff:fe3c:9d02", 38),
         said("akamai", "Akamai", "2001:db8:99::7", 52),
@@ -216,7 +226,7 @@ pub(crate) fn troubled(now: Timestamp) -> DaemonStatus {
         ),
     ];
     v6.recent.extend((0..5).map(|number| DetectionSummary {
-        at: now.minus(1500).plus(number * 300),
+        at: now.minus(Duration::from_mins(25)).plus(Duration::from_secs(number * 300)),
         took_ms: 12_000,
         agreed: false,
     }));
@@ -231,7 +241,7 @@ fn wrong(
     hint: &str,
 ) -> RecordStatus {
     record.right = false;
-    record.since = now.minus(25 * 60);
+    record.since = now.minus(Duration::from_mins(25));
     record.state = state;
     (record.cause, record.hint) = (Some(cause.into()), Some(hint.into()));
     record
@@ -245,13 +255,17 @@ pub(crate) fn one_failing(now: Timestamp) -> DaemonStatus {
                   https://dash.cloudflare.com/profile/api-tokens";
     let failed = wrong(status.records[2].clone(), now, RecordState::Failed, refused, permit);
     let impact = Some(FailureImpact::RightAddress);
-    status.records[2] =
-        RecordStatus { failures: 3, next_try: Some(now.plus(540)), impact, ..failed };
+    status.records[2] = RecordStatus {
+        failures: 3,
+        next_try: Some(now.plus(Duration::from_mins(9))),
+        impact,
+        ..failed
+    };
 
     let key = ProblemKey::Fault { account: "cloudflare".into(), class: FaultClass::Denied };
     let mut problem = OpenProblem::default();
     problem.since = status.records[2].since;
-    problem.last_seen = now.minus(42);
+    problem.last_seen = now.minus(Duration::from_secs(42));
     problem.text.cause = refused.into();
     problem.stage = ProblemStage::Reported;
     status.records[2].problem_keys = vec![key.clone()];
@@ -294,17 +308,17 @@ pub(crate) fn starting(now: Timestamp) -> DaemonStatus {
     let records = status.records.into_iter().map(|record| RecordStatus {
         record: record.record,
         state: RecordState::New,
-        since: now.minus(2),
+        since: now.minus(Duration::from_secs(2)),
         ..RecordStatus::default()
     });
     status.records = records.collect();
     DaemonStatus {
         version: status.version,
-        started: now.minus(2),
-        at: now.minus(2),
+        started: now.minus(Duration::from_secs(2)),
+        at: now.minus(Duration::from_secs(2)),
         in_round: true,
         interval: Some(300),
-        healthy_until: now.plus(900),
+        healthy_until: now.plus(Duration::from_mins(15)),
         records: status.records,
         ..DaemonStatus::default()
     }
@@ -357,7 +371,7 @@ pub(crate) fn past(now: Timestamp) -> Vec<HistoryEvent> {
         let record = subject(name, if to.contains(':') { "AAAA" } else { "A" });
         let from = Some(Vec::from_iter((!from.is_empty()).then(|| from.into())));
         let details = HistoryEventDetails::Changed { from, to: vec![to.into()] };
-        HistoryEvent::new(now.minus(ago), record, details)
+        HistoryEvent::new(now.minus(Duration::from_secs(ago)), record, details)
     };
     let v4 = ["203.0.113.5", "203.0.113.41", "203.0.113.5", "203.0.113.130", "203.0.113.77"];
     let mut news = Vec::new();
@@ -376,14 +390,18 @@ pub(crate) fn past(now: Timestamp) -> Vec<HistoryEvent> {
         "2001:db8:77:1:21f:5bff:fe3c:9d02",
     ));
     let about = |ago: u64, details| {
-        HistoryEvent::new(now.minus(ago), Some(subject("www.example.org", "A")), details)
+        HistoryEvent::new(
+            now.minus(Duration::from_secs(ago)),
+            Some(subject("www.example.org", "A")),
+            details,
+        )
     };
     let cause = "the provider is not available (HTTP 503)".to_owned();
     news.push(about(
         3 * DAY,
         HistoryEventDetails::Failing {
             times: 3,
-            since: now.minus(3 * DAY).minus(720),
+            since: now.minus(Duration::from_hours(3 * 24)).minus(Duration::from_mins(12)),
             cause,
             hint: None,
         },
@@ -391,7 +409,7 @@ pub(crate) fn past(now: Timestamp) -> Vec<HistoryEvent> {
     news.push(about(
         3 * DAY - 1_900,
         HistoryEventDetails::Recovered {
-            since: now.minus(3 * DAY).minus(720),
+            since: now.minus(Duration::from_hours(3 * 24)).minus(Duration::from_mins(12)),
             skipped: false,
             left_alone: false,
         },
@@ -407,7 +425,9 @@ pub(crate) fn all_months(now: Timestamp) -> Vec<(&'static str, DaemonStatus, Vec
         let from = Some(if days == first_day { Vec::new() } else { address(days + 1) });
         let details = HistoryEventDetails::Changed { from, to: address(days) };
         HistoryEvent::new(
-            now.minus(days * DAY).minus(7 * HOUR).minus(700),
+            now.minus(Duration::from_secs(days * DAY))
+                .minus(Duration::from_hours(7))
+                .minus(Duration::from_secs(700)),
             Some(subject("home.example.org", "A")),
             details,
         )
@@ -417,22 +437,22 @@ pub(crate) fn all_months(now: Timestamp) -> Vec<(&'static str, DaemonStatus, Vec
     let mut outage = past(now);
     let alarm = HistoryEventDetails::Failing {
         times: 3,
-        since: now.minus(14 * DAY),
+        since: now.minus(Duration::from_hours(14 * 24)),
         cause: "the provider is not available (HTTP 503)".to_owned(),
         hint: None,
     };
     outage.push(HistoryEvent::new(
-        now.minus(14 * DAY).plus(720),
+        now.minus(Duration::from_hours(14 * 24)).plus(Duration::from_mins(12)),
         Some(subject("home.example.org", "A")),
         alarm,
     ));
     let recovery = HistoryEventDetails::Recovered {
-        since: now.minus(14 * DAY),
+        since: now.minus(Duration::from_hours(14 * 24)),
         skipped: false,
         left_alone: false,
     };
     outage.push(HistoryEvent::new(
-        now.minus(12 * DAY),
+        now.minus(Duration::from_hours(12 * 24)),
         Some(subject("home.example.org", "A")),
         recovery,
     ));

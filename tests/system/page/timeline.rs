@@ -8,6 +8,7 @@ use dynflare_testkit::browser::Browser;
 use serde_json::{Value, json};
 use std::num::NonZeroU64;
 use std::ops::Range;
+use std::time::Duration;
 
 const FAILURE: &str = "Updates failed for 43 minutes\nThe provider is not available (HTTP 503)\n";
 
@@ -64,7 +65,6 @@ async fn the_arrow_keys_move_through_the_parts() {
 const HOSTNAMES: [&str; 2] = ["home.example.org", "www.example.org"];
 
 const MINUTE: u64 = 60;
-const DAY: u64 = 24 * 60 * MINUTE;
 
 /// The events of a month, as they are saved.
 #[derive(Default)]
@@ -90,7 +90,7 @@ impl Month {
         let since = time.start;
         let alarm =
             json!({ "kind": "failing", "key": key, "times": 3, "since": since, "cause": cause });
-        self.add_for("A", since.plus(2 * MINUTE), &alarm);
+        self.add_for("A", since.plus(Duration::from_mins(2)), &alarm);
 
         let problem = json!({
             "kind": "problem", "key": key, "since": since, "cause": cause, "hostnames": HOSTNAMES,
@@ -110,28 +110,34 @@ impl Month {
 fn three_bad_days(now: Timestamp) -> Vec<HistoryEvent> {
     let mut month = Month::default();
     for address in ["203.0.113.5", "2001:db8:77:1:21f:5bff:fe3c:9d02"] {
-        month.add(now.minus(29 * DAY), json!({ "kind": "address", "address": address }));
+        month.add(
+            now.minus(Duration::from_hours(29 * 24)),
+            json!({ "kind": "address", "address": address }),
+        );
     }
 
-    let since = now.minus(22 * DAY);
-    let end = since.plus(45 * MINUTE);
+    let since = now.minus(Duration::from_hours(22 * 24));
+    let end = since.plus(Duration::from_mins(45));
     let cause = "this machine cannot reach the Internet";
     month.add_problem(since..end, &json!({ "kind": "connection" }), cause, 0);
     month.add_change(end, end, "203.0.113.5", "203.0.113.41");
 
-    let end = now.minus(14 * DAY);
+    let end = now.minus(Duration::from_hours(14 * 24));
     let key = json!({ "kind": "provider-outage", "account": "cloudflare" });
     let cause = "Cloudflare is temporarily unavailable";
-    month.add_problem(end.minus(91 * MINUTE)..end, &key, cause, 26 * MINUTE);
-    month.add_change(end.minus(26 * MINUTE), end, "203.0.113.41", "203.0.113.9");
+    month.add_problem(end.minus(Duration::from_mins(91))..end, &key, cause, 26 * MINUTE);
+    month.add_change(end.minus(Duration::from_mins(26)), end, "203.0.113.41", "203.0.113.9");
 
-    month.add(now.minus(9 * DAY), json!({ "kind": "gap", "since": now.minus(12 * DAY) }));
+    month.add(
+        now.minus(Duration::from_hours(9 * 24)),
+        json!({ "kind": "gap", "since": now.minus(Duration::from_hours(12 * 24)) }),
+    );
 
-    let end = now.minus(5 * DAY);
+    let end = now.minus(Duration::from_hours(5 * 24));
     let key = json!({ "kind": "fault", "account": "cloudflare", "class": "denied" });
     let cause = "your Cloudflare token has expired";
-    month.add_problem(end.minus(1800 * MINUTE)..end, &key, cause, 26 * MINUTE);
-    month.add_change(end.minus(26 * MINUTE), end, "203.0.113.9", "203.0.113.77");
+    month.add_problem(end.minus(Duration::from_hours(30))..end, &key, cause, 26 * MINUTE);
+    month.add_change(end.minus(Duration::from_mins(26)), end, "203.0.113.9", "203.0.113.77");
 
     month.0.sort_by_key(|event| event.at);
     month.0

@@ -1,15 +1,18 @@
 //! Formats durations in one form: a number and a word.
 
 use dynflare_net::text::quantity::pluralize;
+use std::time::Duration;
 
 /// Rounds down to a suitable unit: `42 seconds`, `3 minutes`, `2 hours`, `5 days`.
-pub fn format_rounded_duration(seconds: u64) -> String {
+pub fn format_rounded_duration(duration: Duration) -> String {
+    let seconds = duration.as_secs();
     let (length, unit) = suitable_unit(seconds);
     count(seconds / length, unit)
 }
 
-/// Rounds up, so that a user who waits for this time is not too early.
-pub fn format_wait(seconds: u64) -> String {
+/// Rounds the whole seconds up, so that a user who waits for this time is not too early.
+pub fn format_wait(wait: Duration) -> String {
+    let seconds = wait.as_secs();
     let (length, unit) = suitable_unit(seconds);
     count(seconds.div_ceil(length), unit)
 }
@@ -31,6 +34,7 @@ fn count(number: u64, unit: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::{format_rounded_duration, format_wait};
+    use std::time::Duration;
 
     #[test]
     fn durations_and_waits_only_differ_in_their_rounding() {
@@ -41,7 +45,8 @@ mod tests {
             (7200, "2 hours", "2 hours"),
             (172_801, "2 days", "3 days"),
         ] {
-            assert_eq!([format_rounded_duration(seconds), format_wait(seconds)], [duration, wait]);
+            let time = Duration::from_secs(seconds);
+            assert_eq!([format_rounded_duration(time), format_wait(time)], [duration, wait]);
         }
     }
 }

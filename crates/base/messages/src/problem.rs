@@ -78,9 +78,7 @@ impl Problem {
         });
 
         match fault.retry_after {
-            Some(wait) => {
-                problem.with_line(format!("try again in {}", format_wait(wait.as_secs())))
-            }
+            Some(wait) => problem.with_line(format!("try again in {}", format_wait(wait))),
             None => problem,
         }
     }

@@ -18,6 +18,7 @@ use dynflare_report::status::{
 };
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 /// The records of a configuration.
 #[derive(Debug)]
@@ -142,7 +143,7 @@ impl LastRunRecords {
         for record in configured.into_iter().flatten() {
             records.entry(record.clone()).or_default();
         }
-        let apps = saved_state.apps.requests(u64::MAX);
+        let apps = saved_state.apps.requests(Duration::MAX);
         let apps: BTreeSet<&str> = apps.keys().map(DomainName::as_str).collect();
         let is_configured = |record: &RecordIdentity| {
             configured.is_some_and(|all| all.contains(record))
@@ -175,7 +176,7 @@ impl LastRunRecords {
     pub fn general_problems(&self, at: Option<Timestamp>) -> Vec<DaemonProblem> {
         // If the user has turned discovery off, no run ends its problem.
         let is_current = |one: &&ProblemStatus| {
-            let age = at.map_or(0, |at| at.since(one.problem.last_seen));
+            let age = at.map_or(Duration::ZERO, |at| at.since(one.problem.last_seen));
             one.key != ProblemKey::Discovery || age <= GAP_TIME
         };
         let current = self.open_problems.iter().filter(is_current);

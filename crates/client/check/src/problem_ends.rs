@@ -15,6 +15,7 @@ use dynflare_report::address_notes::may_have_other_job;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, ProblemEnd};
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU64;
+use std::time::Duration;
 
 /// Removes the problems that are over from the state, and returns their events. The state must only
 /// be saved after them.
@@ -38,7 +39,7 @@ pub fn of_unchecked_records(
 
     // Other cron lines may have other arguments, and an app may only be missing for a moment.
     let has_arguments = matches!(settings.records_origin, Origin::Argument(_));
-    let apps = state.apps.requests(u64::MAX);
+    let apps = state.apps.requests(Duration::MAX);
     let stranded = settings.stranded_records(state);
     let is_removed = |key: &AccountRrSetKey| {
         let name = &key.key.name;

@@ -42,10 +42,11 @@ use dynflare_report::warning::explain_warnings;
 use dynflare_report::words::clean_all;
 use std::net::IpAddr;
 use std::num::NonZeroU64;
+use std::time::Duration;
 
-/// How many seconds must be between two notifications that a change waits. An address can alternate
-/// for hours.
-const DELAY_NOTIFICATION_INTERVAL: u64 = 60 * 60;
+/// The shortest time between two notifications that a change waits. An address can alternate for
+/// hours.
+const DELAY_NOTIFICATION_INTERVAL: Duration = Duration::from_hours(1);
 
 /// What the saved state has about the last write of a record. It changes if another process writes
 /// the record.
@@ -83,8 +84,8 @@ pub(super) struct RecordTracker {
     pub(super) impact: ImpactTracker,
     /// How the scheduler sees its last result.
     pub(super) last_attempt: Option<AttemptOutcome>,
-    /// For how many seconds its address may be gone without a warning.
-    pub(super) grace: u64,
+    /// For how long its address may be gone without a warning.
+    pub(super) grace: Duration,
     /// Its problem once the current outage is over, unless it is checked before that.
     pub(super) after_outage: Option<ResultCause>,
     /// For how many seconds it was outdated in the failure that the last result has continued or
@@ -143,7 +144,7 @@ impl RecordTracker {
     }
 
     /// The same with this grace period.
-    pub(super) fn with_grace(self, grace: u64) -> Self {
+    pub(super) fn with_grace(self, grace: Duration) -> Self {
         Self { grace, ..self }
     }
 

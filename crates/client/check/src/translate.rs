@@ -78,7 +78,7 @@ pub(crate) fn agreed_opinion(report: &DetectionReport) -> Option<(DetectionPath,
 
 /// The expected system time at a moment of the scheduler.
 pub(crate) fn wall_time(now: CurrentTime, moment: MonotonicTime) -> Timestamp {
-    let ahead = now.at.until(moment).as_secs();
-    let behind = moment.until(now.at).as_secs();
+    let ahead = now.at.until(moment);
+    let behind = moment.until(now.at);
     now.wall.plus(ahead).minus(behind)
 }

@@ -14,9 +14,10 @@ use dynflare_core::saved_state::{SavedState, UnlistedState};
 use dynflare_messages::explanation::{Explanation, fault_cause};
 use dynflare_messages::shell::without_commands;
 use std::collections::BTreeSet;
+use std::time::Duration;
 
-/// How many seconds a temporary failure must have lasted until the history gets it.
-const MIN_DURATION: u64 = 60;
+/// How long a temporary failure must have lasted until the history gets it.
+const MIN_DURATION: Duration = Duration::from_mins(1);
 
 /// Notes that these hostnames could not be updated. There are none if the zone could not be listed.
 pub fn note_failure(
@@ -45,7 +46,7 @@ pub fn note_failure(
     let age =
         health(state).problems.note_failure(&key, text, hostnames.iter().map(String::as_str), now);
     let has_lasted =
-        age.checks >= settings.general.failing_after.value && age.seconds >= MIN_DURATION;
+        age.checks >= settings.general.failing_after.value && age.duration >= MIN_DURATION;
     if !is_temporary || has_lasted {
         health(state).problems.note_reported(&key);
     }

@@ -7,6 +7,7 @@ use crate::settings::Settings;
 use dynflare_core::name::DomainName;
 use dynflare_core::saved_state::SavedState;
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 /// The names that the user has decided about: Dynflare updates, pauses, keeps or excludes them.
 pub struct ClaimedNames<'a> {
@@ -43,7 +44,7 @@ impl<'a> ClaimedNames<'a> {
 
         let kept = state.kept_records().filter(|(key, _)| key.key.rtype.is_address());
         let mut saved: BTreeSet<_> = kept.map(|(key, _)| key.key.name.clone()).collect();
-        saved.extend(state.apps.requests(u64::MAX).into_keys());
+        saved.extend(state.apps.requests(Duration::MAX).into_keys());
 
         Self {
             configured: configured.map(|key| &key.name).collect(),

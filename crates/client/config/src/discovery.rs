@@ -117,8 +117,8 @@ pub struct DiscoverySettings {
     pub takeover: TakeoverPolicy,
     /// The settings that all apps share.
     pub(super) app_rules: AppRules,
-    /// How long an app must have stopped before its record is deleted, in seconds.
-    pub grace: u64,
+    /// How long an app must have stopped before its record is deleted.
+    pub grace: Duration,
 }
 
 /// A platform that reports apps.

@@ -24,6 +24,7 @@ use dynflare_core::decision::safety::SafetyLimits;
 use dynflare_core::desired::OwnerMark;
 use dynflare_core::quorum::QuorumRules;
 use dynflare_core::saved_state::ReleaseScope;
+use dynflare_core::whole_seconds;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::container;
 use dynflare_messages::problem::Problem;
@@ -40,6 +41,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Duration;
 
 /// The keys of the settings that decide what a check writes, and that general options can set.
 pub const DECIDING_SETTINGS: [&str; 9] =
@@ -190,9 +192,9 @@ impl Settings {
         self.discovery.as_ref().map_or(&[], |discovery| &discovery.platforms)
     }
 
-    /// How many seconds an app must have stopped before its record is deleted.
-    pub fn app_grace(&self) -> u64 {
-        self.discovery.as_ref().map_or(0, |discovery| discovery.grace)
+    /// How long an app must have stopped before its record is deleted.
+    pub fn app_grace(&self) -> Duration {
+        self.discovery.as_ref().map_or(Duration::ZERO, |discovery| discovery.grace)
     }
 
     /// Opens every file that the configuration names, and returns the problems.
@@ -237,7 +239,7 @@ impl Settings {
             changes_per_hour: self.general.max_changes_per_hour.value as usize,
             allow: self.general.allow.value.clone(),
             deny: self.general.deny.value.clone(),
-            flap_window: self.general.flap_window.value.as_secs(),
+            flap_window: whole_seconds(self.general.flap_window.value),
         }
     }
 

@@ -20,7 +20,7 @@ pub(crate) const INTERVAL: Duration = Duration::from_hours(1);
 
 /// The daemon also saves its state between two signs. A run that is later than this after the last
 /// sign was another process.
-const OWN_RUN_TIME: u64 = INTERVAL.as_secs() + 5 * 60;
+const OWN_RUN_TIME: Duration = INTERVAL.saturating_add(Duration::from_mins(5));
 
 #[derive(Debug)]
 pub(crate) struct SignOfLife {
@@ -45,7 +45,7 @@ impl SignOfLife {
     }
 
     pub(crate) fn is_due(&self, now: Timestamp) -> bool {
-        let is_old = |at: Timestamp| at.distance(now) >= INTERVAL.as_secs();
+        let is_old = |at: Timestamp| at.distance(now) >= INTERVAL;
         now >= EARLIEST_TIME && self.last_attempt.is_none_or(is_old)
     }
 
@@ -104,7 +104,7 @@ mod tests {
 
     const HOUR: u64 = 3600;
     const START: Timestamp = Timestamp::from_secs(1_800_000_000);
-    const LATER: Timestamp = START.plus(72 * HOUR);
+    const LATER: Timestamp = START.plus(Duration::from_hours(3 * 24));
 
     /// A state directory whose daemon has given its last sign at `START`.
     fn after_power_cut() -> (tempfile::TempDir, SignOfLife) {
@@ -118,21 +118,28 @@ mod tests {
     #[test]
     fn only_more_than_two_hours_without_a_sign_or_a_cron_job_are_a_gap() {
         for (last_run, now, expected) in [
-            (None, START.plus(2 * HOUR), None),
-            (None, START.plus(2 * HOUR).plus(1), Some(START)),
-            (Some(START.minus(HOUR)), LATER, Some(START)),
-            (Some(START.plus(600)), LATER, Some(START.plus(600))),
-            (Some(START.plus(24 * HOUR)), LATER, None),
+            (None, START.plus(Duration::from_hours(2)), None),
+            (None, START.plus(Duration::from_hours(2)).plus(Duration::from_secs(1)), Some(START)),
+            (Some(START.minus(Duration::from_hours(1))), LATER, Some(START)),
+            (
+                Some(START.plus(Duration::from_mins(10))),
+                LATER,
+                Some(START.plus(Duration::from_mins(10))),
+            ),
+            (Some(START.plus(Duration::from_hours(24))), LATER, None),
         ] {
             let (_folder, mut sign) = after_power_cut();
             assert_eq!(sign.give(last_run, now), expected, "{last_run:?}, {now:?}");
-            assert!(!sign.is_due(now.plus(HOUR - 1)) && sign.is_due(now.plus(HOUR)));
+            assert!(
+                !sign.is_due(now.plus(Duration::from_secs(HOUR - 1)))
+                    && sign.is_due(now.plus(Duration::from_hours(1)))
+            );
         }
     }
 
     #[test]
     fn a_clock_that_is_wrong_after_the_start_does_not_move_the_gap() {
-        for wrong_time in [Timestamp::from_secs(30), EARLIEST_TIME.plus(HOUR)] {
+        for wrong_time in [Timestamp::from_secs(30), EARLIEST_TIME.plus(Duration::from_hours(1))] {
             let (_folder, mut sign) = after_power_cut();
             assert_eq!(sign.give(None, wrong_time), None);
 
@@ -146,9 +153,9 @@ mod tests {
         let (_folder, mut sign) = after_power_cut();
         assert_eq!(sign.give(None, LATER), Some(START));
 
-        let corrected = START.plus(60);
+        let corrected = START.plus(Duration::from_mins(1));
         assert_eq!(sign.give(None, corrected), Some(START));
-        assert_eq!(sign.give(None, corrected.plus(5 * HOUR)), Some(corrected));
+        assert_eq!(sign.give(None, corrected.plus(Duration::from_hours(5))), Some(corrected));
     }
 
     #[test]
@@ -158,6 +165,9 @@ mod tests {
         std::fs::create_dir(&path).expect("an own folder");
 
         let created = SignOfLife::new(folder.path()).read().expect("a time").max(START);
-        assert_eq!(SignOfLife::new(folder.path()).give(None, created.plus(72 * HOUR)), None);
+        assert_eq!(
+            SignOfLife::new(folder.path()).give(None, created.plus(Duration::from_hours(3 * 24))),
+            None
+        );
     }
 }

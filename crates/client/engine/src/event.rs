@@ -31,6 +31,7 @@ use dynflare_provider::credential_source::CredentialSource;
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// What a round has found out about one record, and what it has done.
 #[derive(Clone, Debug)]
@@ -295,8 +296,8 @@ pub enum RecordOutcome {
     /// and are kept.
     LeftOver(Family, Vec<String>, GraceState),
     /// The machine certainly has no address of this family. The managed values are deleted after
-    /// this many seconds unless an address reappears.
-    Grace(Family, u64),
+    /// this time unless an address reappears.
+    Grace(Family, Duration),
     /// Its hostname already works without it, so nothing is written.
     LeftAlone(LeftName),
     /// There was no agreement on an address.

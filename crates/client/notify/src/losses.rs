@@ -21,6 +21,7 @@ use dynflare_report::status::{DaemonProblem, DaemonStatus};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 mod alarms;
 mod schedule;
@@ -37,12 +38,12 @@ const VERSION: u32 = 1;
 /// The most that is read of the file, in bytes.
 const MAX_SIZE: u64 = 16 * 1024 * 1024;
 
-/// How long a temporary fault is shown, in seconds. The next message may only come in months.
-const TEMPORARY_WARNING: u64 = 86_400;
+/// How long a temporary fault is shown. The next message may only come in months.
+const TEMPORARY_WARNING: Duration = Duration::from_hours(24);
 
-/// How long a monitor must refuse pings before the other targets are told, in seconds. The next
+/// How long a monitor must refuse pings before the other targets are told. The next
 /// ping comes soon, and a proxy in front of the monitor can answer 404 during a restart.
-const LASTING_PING_REFUSAL: u64 = 900;
+const LASTING_PING_REFUSAL: Duration = Duration::from_mins(15);
 
 /// The last results of all targets, as far as they are failures.
 #[derive(Debug)]
@@ -194,7 +195,11 @@ impl MessageLosses {
         kind: &ChannelKind,
         now: Timestamp,
     ) -> Option<HistoryEvent> {
-        let wait = if kind.purpose == ChannelPurpose::Pings { LASTING_PING_REFUSAL } else { 0 };
+        let wait = if kind.purpose == ChannelPurpose::Pings {
+            LASTING_PING_REFUSAL
+        } else {
+            Duration::ZERO
+        };
         let is_lasting =
             |loss: &&mut MessageLoss| !loss.is_temporary && now.distance(loss.since) >= wait;
 

@@ -5,9 +5,10 @@ use dynflare_core::Timestamp;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use std::collections::BTreeMap;
+use std::time::Duration;
 
-/// How many seconds a record must stay unchanged until its next correction is news again.
-const QUIET_TIME: u64 = 2 * 60 * 60;
+/// How long a record must stay unchanged until its next correction is news again.
+const QUIET_TIME: Duration = Duration::from_hours(2);
 
 /// The recent changes of records.
 #[derive(Default)]
@@ -57,8 +58,14 @@ mod tests {
     #[test]
     fn only_the_first_of_many_corrections_is_news() {
         let mut recent = RecentChanges::default();
-        let changes =
-            [(0, "a"), (1, "a"), (2, "a"), (3, "a"), (3 + QUIET_TIME, "a"), (4 + QUIET_TIME, "b")];
+        let changes = [
+            (0, "a"),
+            (1, "a"),
+            (2, "a"),
+            (3, "a"),
+            (3 + QUIET_TIME.as_secs(), "a"),
+            (4 + QUIET_TIME.as_secs(), "b"),
+        ];
 
         let counts = changes.map(|(at, value)| {
             let details = HistoryEventDetails::Changed { from: None, to: vec![value.to_owned()] };

@@ -40,6 +40,7 @@ use serde::{Deserialize, Serialize};
 use std::cell::LazyCell;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 /// Values of one record that Dynflare does not update.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -207,7 +208,7 @@ impl<'a> ConfiguredKeys<'a> {
     fn new(settings: &'a Settings, state: &'a SavedState) -> Self {
         let mut app_names = BTreeSet::new();
         if settings.discovery.is_some() {
-            app_names.extend(state.apps.requests(u64::MAX).into_keys());
+            app_names.extend(state.apps.requests(Duration::MAX).into_keys());
             for record in settings.all_records().filter(|record| record.app.is_none()) {
                 app_names.remove(record.name());
             }

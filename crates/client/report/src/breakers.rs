@@ -30,11 +30,11 @@ pub fn describe_breaker(breaker: &SourceBreaker, now: Timestamp) -> String {
 
 /// The warning about a source whose breaker has opened. It is only logged once.
 pub fn describe_open_breaker(breaker: &OpenBreaker, cleaner: &Cleaner) -> String {
-    let OpenBreaker { source, family, pause_seconds, fault } = breaker;
+    let OpenBreaker { source, family, pause, fault } = breaker;
     format!(
         "the source {source} failed {} in a row over {family}, so it is asked last for {}: {}",
         pluralize(PATIENCE as usize, "time"),
-        format_wait(*pause_seconds),
+        format_wait(*pause),
         fault_cause(fault, cleaner)
     )
 }
@@ -61,7 +61,7 @@ pub fn value(family: Family, breaker: &SourceBreaker, now: Timestamp) -> Value {
         "family": family.as_str(),
         "last_asked": breaker.asked,
         "last_success": breaker.answered,
-        "last_success_seconds_ago": breaker.answered.map(|at| now.since(at)),
+        "last_success_seconds_ago": breaker.answered.map(|at| now.since(at).as_secs()),
         "dissents": breaker.dissents,
         "failures_in_a_row": breaker.failures,
         "breaker": breaker.state(now).as_str(),
@@ -74,6 +74,7 @@ pub fn value(family: Family, breaker: &SourceBreaker, now: Timestamp) -> Value {
 mod tests {
     use super::*;
     use dynflare_core::quorum::breaker::SourceRequestOutcome;
+    use std::time::Duration;
 
     fn after(events: &[SourceRequestOutcome]) -> SourceBreaker {
         let mut breaker = SourceBreaker::default();
@@ -95,7 +96,7 @@ mod tests {
                 "being retried after a pause: 3 failures in a row",
             ),
             (
-                &[SourceRequestOutcome::AskedForRest(90)],
+                &[SourceRequestOutcome::AskedForRest(Duration::from_secs(90))],
                 20,
                 "paused for 70 seconds: requested by the service (Retry-After)",
             ),

@@ -98,22 +98,22 @@ pub fn guard_cause(refusal: &SafetyRefusal, event: &RecordEvent) -> Explanation 
                 setting_name("max_deletions")
             ),
         ),
-        SafetyRefusal::Flapping { value, wait: seconds } => (
+        SafetyRefusal::Flapping { value, wait } => (
             format!("the IP address has changed back to {value}, which was replaced only recently"),
             format!(
                 "if the address stays the same, it is published in {} (`flap_window`){}",
-                format_wait(*seconds),
+                format_wait(*wait),
                 to_force("publish")
             ),
         ),
-        SafetyRefusal::Rate { limit, wait: seconds } => (
+        SafetyRefusal::Rate { limit, wait } => (
             format!(
                 "the record was already changed {} in the last hour",
                 pluralize(*limit, "time")
             ),
             format!(
                 "wait {}, or raise {}{}",
-                format_wait(*seconds),
+                format_wait(*wait),
                 setting_name("max_changes_per_hour"),
                 to_force("update")
             ),

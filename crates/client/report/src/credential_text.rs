@@ -7,9 +7,10 @@ use dynflare_core::name::DomainName;
 use dynflare_net::time::http_date;
 use dynflare_provider::permissions::{CredentialPermissions, CredentialValidity};
 use std::collections::BTreeSet;
+use std::time::Duration;
 
-/// The time before the expiry at which a warning begins, in seconds: two weeks.
-const EXPIRY_WARNING: u64 = 14 * 86_400;
+/// The time before the expiry at which a warning begins: two weeks.
+const EXPIRY_WARNING: Duration = Duration::from_hours(14 * 24);
 
 /// A problem of a credential.
 #[derive(Debug)]

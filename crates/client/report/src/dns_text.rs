@@ -152,11 +152,8 @@ fn explain_warning(
 /// How to send the update again once the cause is fixed.
 fn force_advice(record: DifferingRecord) -> String {
     match record.repeat_obstacle {
-        Some(RepeatObstacle::RecentlyForced(seconds)) => {
-            format!(
-                "`dynflare update --force` can send the update again in {}",
-                format_wait(seconds)
-            )
+        Some(RepeatObstacle::RecentlyForced(wait)) => {
+            format!("`dynflare update --force` can send the update again in {}", format_wait(wait))
         }
         Some(RepeatObstacle::UnsavedState) | None => {
             "then run `dynflare update --force`".to_owned()
@@ -171,9 +168,9 @@ fn stop_comparing(name: &str) -> HintStep {
 /// Why an update was not repeated, as a clause.
 pub fn repeat_obstacle_text(obstacle: RepeatObstacle) -> String {
     match obstacle {
-        RepeatObstacle::RecentlyForced(seconds) => format!(
+        RepeatObstacle::RecentlyForced(wait) => format!(
             "not sent again, because `--force` repeats an update at most hourly; try again in {}",
-            format_wait(seconds)
+            format_wait(wait)
         ),
         RepeatObstacle::UnsavedState => {
             "not sent again, because the state file cannot be saved; make `state_dir` writable"

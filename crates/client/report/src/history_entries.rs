@@ -10,6 +10,7 @@ use dynflare_core::Timestamp;
 use dynflare_core::failure::problem::GAP_TIME;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
+use std::time::Duration;
 
 mod addresses;
 mod older_alarms;
@@ -23,8 +24,8 @@ pub use addresses::AddressPeriod;
 pub use problems::{HistoryProblem, ProblemCause, ProblemState};
 pub use tasks::HistoryTask;
 
-/// How many seconds the events of one check can be apart.
-const ONE_CHECK: u64 = 60;
+/// How far the events of one check can be apart.
+const ONE_CHECK: Duration = Duration::from_mins(1);
 
 /// The maximum number of causes or changes that an entry shows.
 pub const MAX_DETAILS: usize = 3;

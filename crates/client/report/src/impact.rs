@@ -16,9 +16,10 @@ use dynflare_net::text::idn::to_unicode;
 use itertools::Itertools as _;
 use serde::{Deserialize, Serialize};
 use std::mem::discriminant;
+use std::time::Duration;
 
-/// How many seconds the results of one check can be apart.
-const ONE_CHECK: u64 = 60;
+/// How far the results of one check can be apart.
+const ONE_CHECK: Duration = Duration::from_mins(1);
 
 /// For how many groups of hostnames a sentence names the addresses. With `host_id`, each hostname
 /// has its own.
@@ -205,13 +206,13 @@ impl<'a> ImpactGroup<'a> {
         let FailureImpact::WrongAddress { since, or_earlier } = self.impact else {
             return String::new();
         };
-        let seconds = now.since(since);
-        if seconds < ONE_CHECK {
+        let duration = now.since(since);
+        if duration < ONE_CHECK {
             return String::new();
         }
 
         let at_least = if or_earlier { "at least " } else { "" };
-        format!(" for {at_least}{}", format_rounded_duration(seconds))
+        format!(" for {at_least}{}", format_rounded_duration(duration))
     }
 
     /// The impact for the row of a hostname: `IP address not published for 25 minutes`.

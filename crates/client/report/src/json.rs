@@ -97,9 +97,9 @@ pub fn record(event: &RecordEvent, cleaner: &Cleaner) -> Value {
             object["values"] = json!(values);
             add_explanation(&mut object);
         }
-        RecordOutcome::Grace(family, seconds) => {
+        RecordOutcome::Grace(family, remaining) => {
             object["family"] = json!(family.as_str());
-            object["withdrawn_in"] = json!(seconds);
+            object["withdrawn_in"] = json!(remaining.as_secs());
         }
         RecordOutcome::Refused(refusal) => {
             object["cause"] = json!(words::refusal_cause(refusal, cleaner));

@@ -67,10 +67,10 @@ fn plain_outcome(record: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
         RecordOutcome::LeftOver(family, left_over, _) => {
             left_over_reason(record, *family, left_over, cleaner).cause
         }
-        RecordOutcome::Grace(family, seconds) => format!(
+        RecordOutcome::Grace(family, remaining) => format!(
             "{}; the record will be deleted in {} unless an address appears",
             no_address(record.entry.named_source.as_deref(), *family),
-            format_wait(*seconds)
+            format_wait(*remaining)
         ),
         RecordOutcome::LeftAlone(left) => format!("left alone ({})", left_reason(left, cleaner)),
         RecordOutcome::NotAgreed(_)

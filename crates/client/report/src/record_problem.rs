@@ -10,6 +10,7 @@ use dynflare_messages::problem::Problem;
 use dynflare_messages::record::RecordIdentity;
 use itertools::Itertools;
 use std::fmt::Display;
+use std::time::Duration;
 
 /// The end of an error about a record for which nothing more is sent.
 pub(crate) const WAITS_FOR_USER: &str = "no further attempt until you fix this";
@@ -101,18 +102,18 @@ impl RecordProblem {
 /// When a failed record is tried again, as a clause. A single run only knows the earliest time.
 fn next_attempt(event: &RecordEvent) -> Option<String> {
     if let Some(seconds) = event.retry.next_try {
-        return Some(format!("next attempt in {}", format_wait(seconds)));
+        return Some(format!("next attempt in {}", format_wait(Duration::from_secs(seconds))));
     }
 
     Some(match event.retry.wait {
         Some(Wait::ForUser) => WAITS_FOR_USER.to_owned(),
-        Some(Wait::Timed { seconds, .. }) => {
-            format!("next attempt in {} at the earliest", format_wait(seconds))
+        Some(Wait::Timed { remaining, .. }) => {
+            format!("next attempt in {} at the earliest", format_wait(remaining))
         }
         // The next run does not know this wait.
         None => {
             let wait = event.outcome.fault()?.retry_after?;
-            format!("wait {} before you try again", format_wait(wait.as_secs()))
+            format!("wait {} before you try again", format_wait(wait))
         }
     })
 }

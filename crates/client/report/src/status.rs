@@ -26,6 +26,7 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::path::PathBuf;
+use std::time::Duration;
 
 mod condition;
 mod current_problems;
@@ -181,12 +182,12 @@ impl LeaseStatus {
     }
 }
 
-/// How many seconds a round may start late before the loop counts as stuck.
-const MAX_ROUND_DELAY: u64 = 120;
+/// How late a round may start before the loop counts as stuck.
+const MAX_ROUND_DELAY: Duration = Duration::from_mins(2);
 
-/// How many seconds a round may take. Longer than any configurable time limit, with room for
-/// listing and writing.
-const MAX_ROUND_DURATION: u64 = 1800;
+/// How long a round may take. Longer than any configurable time limit, with room for listing and
+/// writing.
+const MAX_ROUND_DURATION: Duration = Duration::from_mins(30);
 
 impl DaemonStatus {
     /// Adds the times of changes by tasks and before the start of the daemon, from the history.

@@ -6,6 +6,7 @@ use dynflare_net::text::quantity::parse_duration;
 use jiff::civil::DateTime;
 use jiff::fmt::strtime;
 use jiff::tz::TimeZone;
+use std::time::Duration;
 
 /// A time zone for formatting and parsing.
 #[derive(Debug)]
@@ -66,7 +67,7 @@ impl TimeFormatter {
     pub fn parse_past(&self, text: &str, now: Timestamp) -> Result<Timestamp, String> {
         let text = text.trim();
         if let Some(duration) = parse_duration(text) {
-            return Ok(now.minus(duration.as_secs()));
+            return Ok(now.minus(duration));
         }
         // A date alone stands for its beginning.
         let local = |_| self.0.to_timestamp(text.parse::<DateTime>()?);
@@ -84,7 +85,7 @@ impl TimeFormatter {
 /// Formats a past time: `3 minutes ago`, or `just now` if it is not in the past.
 pub fn format_ago(at: Timestamp, now: Timestamp) -> String {
     match now.since(at) {
-        0 => "just now".to_owned(),
+        Duration::ZERO => "just now".to_owned(),
         elapsed => format!("{} ago", format_rounded_duration(elapsed)),
     }
 }
@@ -117,11 +118,11 @@ mod tests {
     #[test]
     fn parses_relative_and_absolute_times() {
         let parse = |text| TimeFormatter::utc().parse_past(text, AT);
-        assert_eq!(parse("2h"), Ok(AT.minus(7200)));
-        assert_eq!(parse(" 7d "), Ok(AT.minus(7 * 86_400)));
-        assert_eq!(parse("90 min"), Ok(AT.minus(5400)));
-        assert_eq!(parse("2026-11-22"), Ok(AT.minus(AT.as_secs() % 86_400)));
-        assert_eq!(parse("2026-11-22 21:49"), Ok(AT.minus(8)));
+        assert_eq!(parse("2h"), Ok(AT.minus(Duration::from_hours(2))));
+        assert_eq!(parse(" 7d "), Ok(AT.minus(Duration::from_hours(7 * 24))));
+        assert_eq!(parse("90 min"), Ok(AT.minus(Duration::from_mins(90))));
+        assert_eq!(parse("2026-11-22"), Ok(AT.minus(Duration::from_secs(AT.as_secs() % 86_400))));
+        assert_eq!(parse("2026-11-22 21:49"), Ok(AT.minus(Duration::from_secs(8))));
         assert_eq!(parse("2026-11-22T21:49:08Z"), Ok(AT));
         assert_eq!(
             TimeFormatter(offset(1).to_time_zone()).parse_past("2026-11-22T22:49:08", AT),
@@ -137,9 +138,15 @@ mod tests {
 
     #[test]
     fn formats_past_and_future_times_in_the_largest_unit() {
-        assert_eq!(format_ago(AT.minus(200), AT), "3 minutes ago");
-        assert_eq!(format_ago(AT.plus(5), AT), "just now");
-        assert_eq!(format_until(AT.plus(300_000), AT).as_deref(), Some("in 3 days"));
-        assert_eq!((format_until(AT, AT), format_until(AT.minus(1), AT)), (None, None));
+        assert_eq!(format_ago(AT.minus(Duration::from_secs(200)), AT), "3 minutes ago");
+        assert_eq!(format_ago(AT.plus(Duration::from_secs(5)), AT), "just now");
+        assert_eq!(
+            format_until(AT.plus(Duration::from_mins(5000)), AT).as_deref(),
+            Some("in 3 days")
+        );
+        assert_eq!(
+            (format_until(AT, AT), format_until(AT.minus(Duration::from_secs(1)), AT)),
+            (None, None)
+        );
     }
 }

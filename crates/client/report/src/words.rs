@@ -18,6 +18,7 @@ use itertools::Itertools;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::net::IpAddr;
+use std::time::Duration;
 
 /// Joins a list: `a`, `a and b`, `a, b and c`.
 pub fn join_and<T: Display>(items: &[T]) -> String {
@@ -59,11 +60,12 @@ pub fn capitalize(sentence: &str) -> String {
     characters.next().map_or_default(|first| first.to_uppercase().chain(characters).collect())
 }
 
-/// How long records have failed, given the seconds of each: `3 hours`, or `up to 3 hours` if they
+/// How long records have failed, given the time of each: `3 hours`, or `up to 3 hours` if they
 /// differ by more than a tenth.
-pub fn failure_duration(durations: impl Iterator<Item = u64>) -> String {
+pub fn failure_duration(durations: impl Iterator<Item = Duration>) -> String {
     let (shortest, longest) = durations.minmax().into_option().unwrap_or_default();
-    let up_to = if shortest < longest - longest / 10 { "up to " } else { "" };
+    let is_uneven = longest.abs_diff(shortest) > longest / 10;
+    let up_to = if is_uneven { "up to " } else { "" };
     format!("{up_to}{}", format_rounded_duration(longest))
 }
 

@@ -166,8 +166,9 @@ fn read(
     let difference = now.distance(time);
     if difference > WINDOW {
         let description = format!(
-            "this machine's clock and the server's differ by {difference} s; the limit is {WINDOW} \
-             s"
+            "this machine's clock and the server's differ by {} s; the limit is {} s",
+            difference.as_secs(),
+            WINDOW.as_secs()
         );
         return Err(
             unavailable(description).with_hint("check both clocks and their time synchronisation")
@@ -235,9 +236,12 @@ mod tests {
                     Ok("203.0.113.7".to_owned())
                 );
             }
-            for time in
-                [NOW.minus(WINDOW + 1), NOW.plus(WINDOW + 1), Timestamp::EPOCH, Timestamp::MAX]
-            {
+            for time in [
+                NOW.minus(WINDOW + Duration::from_secs(1)),
+                NOW.plus(WINDOW + Duration::from_secs(1)),
+                Timestamp::EPOCH,
+                Timestamp::MAX,
+            ] {
                 let refused = pair
                     .read(&pair.answer(&nonce, "203.0.113.7", time), &nonce)
                     .expect_err("refused");
@@ -260,7 +264,10 @@ mod tests {
             for body in [
                 pair.answer(&old, "203.0.113.7", NOW),
                 good.replace("203.0.113.7", "203.0.113.8"),
-                good.replace(&NOW.as_secs().to_string(), &NOW.plus(1).as_secs().to_string()),
+                good.replace(
+                    &NOW.as_secs().to_string(),
+                    &NOW.plus(Duration::from_secs(1)).as_secs().to_string(),
+                ),
                 "{\"ip\":\"203.0.113.7\",\"time\":1700000000}".to_owned(),
                 "{\"ip\":\"203.0.113.7\"}".to_owned(),
                 foreign,

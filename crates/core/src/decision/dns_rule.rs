@@ -17,23 +17,23 @@ use crate::decision::PUBLICATION_TIME;
 use crate::record::{RecordType, RrSet};
 use crate::saved_state::PushRepeats;
 use crate::saved_state::dns_finding::{DnsAnswers, DnsObstacle};
-use crate::saved_state::dns_state::{DnsState, DnsWarningKind, HOUR};
+use crate::saved_state::dns_state::{DnsState, DnsWarningKind};
 use alloc::string::String;
 use alloc::vec::Vec;
+use core::time::Duration;
 
 mod next_state;
 #[cfg(test)]
 mod tests;
 
-const DAY: u64 = 24 * HOUR;
+const DAY: Duration = Duration::from_hours(24);
 
 /// How often one check must get only wrong answers. One address can lead to several servers that
 /// disagree.
 const REQUIRED_LOOKS: usize = 3;
 
-/// How many seconds providers may need that publish whole zones. Some only do that every 15
-/// minutes.
-const ZONE_PUBLICATION_TIME: u64 = 30 * 60;
+/// How long providers may need that publish whole zones. Some only do that every 15 minutes.
+const ZONE_PUBLICATION_TIME: Duration = Duration::from_mins(30);
 
 /// The kinds of providers that the rule distinguishes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -72,8 +72,8 @@ pub struct DnsFacts<'a> {
     pub has_routing_lines: bool,
     /// Whether this is an AAAA record, and the A record of its name [works](DnsState::is_working).
     pub has_working_ipv4: bool,
-    /// How many seconds a write-only provider may need to publish, if that is unusually long.
-    pub publication_time: Option<u64>,
+    /// How long a write-only provider may need to publish, if that is unusually long.
+    pub publication_time: Option<Duration>,
     /// When these values were written or first read, if that is known.
     pub written: Option<Timestamp>,
     /// The current time.
@@ -262,23 +262,23 @@ impl DnsFacts<'_> {
             && (!is_address || self.has_routing_lines || has_only_local_addresses(self.values))
     }
 
-    /// For how many seconds an update is recent.
-    fn time_to_publish(&self, answer: &RrSet) -> u64 {
+    /// For how long an update is recent.
+    fn time_to_publish(&self, answer: &RrSet) -> Duration {
         match self.provider {
             DnsProvider::Cloudflare => PUBLICATION_TIME,
             DnsProvider::Readable => ZONE_PUBLICATION_TIME,
             // The name servers of some write-only providers are caches.
             DnsProvider::WriteOnly => {
                 self.publication_time.unwrap_or(PUBLICATION_TIME)
-                    + u64::from(answer.ttl.unwrap_or_default())
+                    + Duration::from_secs(answer.ttl.unwrap_or_default().into())
             }
         }
     }
 
-    /// Whether there is a time, and it is less than `seconds` away. The clock may have been set
+    /// Whether there is a time, and it is less than `limit` away. The clock may have been set
     /// back.
-    fn is_within(&self, time: Option<Timestamp>, seconds: u64) -> bool {
-        time.is_some_and(|time| time.distance(self.now) < seconds)
+    fn is_within(&self, time: Option<Timestamp>, limit: Duration) -> bool {
+        time.is_some_and(|time| time.distance(self.now) < limit)
     }
 }
 

@@ -8,6 +8,7 @@ use crate::decision::{DecisionInput, UpdateDecision, decide, other_owner};
 use crate::desired::{DesiredRrSet, DriftPolicy, OwnerMark, TakeoverPolicy};
 use crate::plan::{PlannedChange, Steps};
 use crate::saved_state::PastChange;
+use core::time::Duration;
 
 /// Everything that [`decide_record`] depends on.
 #[derive(Clone, Copy, Debug)]
@@ -145,7 +146,7 @@ fn plan_address_only(facts: &RecordFacts) -> UpdateDecision {
 fn adjusted_limits(facts: &RecordFacts) -> SafetyLimits {
     let mut limits = facts.input.limits.clone();
     if may_return_to_recent_address(facts) {
-        limits.flap_window = 0;
+        limits.flap_window = Duration::ZERO;
     }
 
     let allows_changes = limits.changes_per_hour > 0;

@@ -19,8 +19,8 @@ use core::time::Duration;
 #[cfg(test)]
 mod tests;
 
-/// The period for [`SafetyLimits::changes_per_hour`], in seconds.
-const HOUR: u64 = 60 * 60;
+/// The period for [`SafetyLimits::changes_per_hour`].
+const HOUR: Duration = Duration::from_hours(1);
 
 /// The limits within which changes are made. They apply to each name and type.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -32,9 +32,9 @@ pub struct SafetyLimits {
     /// How many changes are permitted in one hour. The default is 10. If the network changes its
     /// address more than every six minutes, waiting is better.
     pub changes_per_hour: usize,
-    /// How long a replaced value may not return, in seconds. The default is 900 (15 minutes). A
-    /// lasting return is accepted afterwards.
-    pub flap_window: u64,
+    /// How long a replaced value may not return. The default is 15 minutes. A lasting
+    /// return is accepted afterwards.
+    pub flap_window: Duration,
     /// Special-purpose blocks whose addresses may be published.
     pub allow: Vec<Prefix>,
     /// Blocks whose addresses must not be published. Has priority over `allow`.
@@ -46,7 +46,7 @@ impl Default for SafetyLimits {
         Self {
             deletions: 1,
             changes_per_hour: 10,
-            flap_window: 15 * 60,
+            flap_window: Duration::from_mins(15),
             allow: vec![],
             deny: vec![],
         }
@@ -84,15 +84,15 @@ pub enum SafetyRefusal {
     Flapping {
         /// The value.
         value: String,
-        /// When it may return, in seconds from now.
-        wait: u64,
+        /// The time until it may return.
+        wait: Duration,
     },
     /// Too many changes in an hour.
     Rate {
         /// The limit.
         limit: usize,
-        /// When the next change may be made, in seconds from now.
-        wait: u64,
+        /// The time until the next change may be made.
+        wait: Duration,
     },
 }
 
@@ -101,9 +101,7 @@ impl SafetyRefusal {
     pub fn wait(&self) -> Option<Duration> {
         match self {
             Self::Address { .. } | Self::Deletions { .. } => None,
-            Self::Flapping { wait, .. } | Self::Rate { wait, .. } => {
-                Some(Duration::from_secs(*wait))
-            }
+            Self::Flapping { wait, .. } | Self::Rate { wait, .. } => Some(*wait),
         }
     }
 }
@@ -129,7 +127,7 @@ pub fn check(
 /// Whether the last replacement of a value was a return: it restored a value that had been replaced
 /// less than `window` seconds before. A single return is normal, for example after a failover. Only
 /// another one is an alternation.
-pub fn has_returned(rtype: RecordType, recent: &[PastChange], window: u64) -> bool {
+pub fn has_returned(rtype: RecordType, recent: &[PastChange], window: Duration) -> bool {
     let is_replacement = |change: &&PastChange| !change.from.is_empty() && !change.to.is_empty();
     let mut replacements = recent.iter().rev().filter(is_replacement);
     replacements.next().is_some_and(|last| {
@@ -187,7 +185,7 @@ fn flapping(
         {
             return Err(SafetyRefusal::Flapping {
                 value: value.clone(),
-                wait: limits.flap_window - age,
+                wait: limits.flap_window.saturating_sub(age),
             });
         }
     }
@@ -203,7 +201,7 @@ fn rate(
 ) -> Result<(), SafetyRefusal> {
     let counted =
         recent.iter().filter(|change| effect.added.is_empty() || change.from != change.to);
-    let mut ages: Vec<u64> =
+    let mut ages: Vec<Duration> =
         counted.map(|change| change.at.distance(now)).filter(|age| *age < HOUR).collect();
     ages.sort_unstable();
     let Some(last_allowed) = limits.changes_per_hour.checked_sub(1) else {
@@ -212,7 +210,10 @@ fn rate(
     // The next change must wait until this one is older than an hour. Then fewer changes than the
     // limit remain.
     match ages.get(last_allowed) {
-        Some(age) => Err(SafetyRefusal::Rate { limit: limits.changes_per_hour, wait: HOUR - age }),
+        Some(age) => Err(SafetyRefusal::Rate {
+            limit: limits.changes_per_hour,
+            wait: HOUR.saturating_sub(*age),
+        }),
         None => Ok(()),
     }
 }

@@ -27,15 +27,16 @@ use alloc::borrow::ToOwned;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
+use core::time::Duration;
 
 #[cfg(test)]
 mod tests;
 
 /// How long a platform may need to start all its apps: this many grace periods, within these
-/// limits in seconds.
-const START_PERIODS: u64 = 6;
-const SHORTEST_START: u64 = 30;
-const LONGEST_START: u64 = 60 * 60;
+/// limits.
+const START_PERIODS: u32 = 6;
+const SHORTEST_START: Duration = Duration::from_secs(30);
+const LONGEST_START: Duration = Duration::from_hours(1);
 
 /// The first word in the identifiers of the platforms with containers.
 const CONTAINER_PLATFORM: &str = "docker";
@@ -166,16 +167,18 @@ impl SavedAppName {
         }
     }
 
-    /// How long the name must be missing before its record is deleted, in seconds.
-    fn period(&self, grace: u64) -> u64 {
+    /// How long the name must be missing before its record is deleted.
+    fn period(&self, grace: Duration) -> Duration {
         let start = grace.saturating_mul(START_PERIODS).clamp(SHORTEST_START, LONGEST_START);
         if self.restarted { grace.saturating_add(start) } else { grace }
     }
 
-    fn need(&self, grace: u64) -> AppNeed {
+    fn need(&self, grace: Duration) -> AppNeed {
         match self.absence {
             None => AppNeed::Running,
-            Some(absence) if absence.left(self.period(grace)) > 0 || absence.is_interrupted() => {
+            Some(absence)
+                if !absence.left(self.period(grace)).is_zero() || absence.is_interrupted() =>
+            {
                 AppNeed::Stopped
             }
             Some(_) => AppNeed::Ended,
@@ -183,7 +186,7 @@ impl SavedAppName {
     }
 
     /// Notes whether the platform has restarted.
-    fn note_process(&mut self, process: &PlatformProcess, grace: u64) {
+    fn note_process(&mut self, process: &PlatformProcess, grace: Duration) {
         self.restarted |= process.may_have_restarted;
         if process.start.is_some() && self.start != process.start {
             (self.start, self.restarted) = (process.start.clone(), true);
@@ -191,12 +194,12 @@ impl SavedAppName {
         }
     }
 
-    fn note_unknown(&mut self, grace: u64) {
+    fn note_unknown(&mut self, grace: Duration) {
         self.absence = self.absence.map(|known| known.interrupted(self.period(grace)));
         self.unconfirmed = true;
     }
 
-    fn note_missing(&mut self, now: Timestamp, grace: u64) {
+    fn note_missing(&mut self, now: Timestamp, grace: Duration) {
         self.absence = Some(Absence::observed(self.absence, now, self.period(grace)));
     }
 }
@@ -219,14 +222,14 @@ fn is_of_platform(group: &str, platform: &str) -> bool {
 
 impl AppNames {
     /// Notes the answer of a platform at `now`. Its groups without a list are unknown; if it did
-    /// not answer, these are all of them. `grace` is the grace period in seconds. Noting an answer
-    /// again with the same time has no effect.
+    /// not answer, these are all of them. `grace` is the grace period. Noting an answer again with
+    /// the same time has no effect.
     pub fn note_answer(
         &mut self,
         platform: &str,
         answer: &PlatformAnswer,
         now: Timestamp,
-        grace: u64,
+        grace: Duration,
     ) {
         let mut requested: BTreeMap<String, BTreeMap<&DomainName, &RequestedName>> =
             BTreeMap::new();
@@ -273,7 +276,7 @@ impl AppNames {
     }
 
     /// Notes that all platforms are unknown, because another process has observed them until now.
-    pub fn note_interruption(&mut self, grace: u64) {
+    pub fn note_interruption(&mut self, grace: Duration) {
         self.0.values_mut().for_each(|saved| saved.note_unknown(grace));
     }
 
@@ -305,20 +308,19 @@ impl AppNames {
             .any(|(key, saved)| saved.annotated || is_of_platform(&key.group, CONTAINER_PLATFORM))
     }
 
-    /// The grace period of a name in seconds. It is longer than `grace` after a restart of its
-    /// platform.
-    pub fn grace_period(&self, name: &DomainName, grace: u64) -> u64 {
+    /// The grace period of a name. It is longer than `grace` after a restart of its platform.
+    pub fn grace_period(&self, name: &DomainName, grace: Duration) -> Duration {
         self.entries(name).map(|saved| saved.period(grace)).max().unwrap_or(grace)
     }
 
     /// The names with an app that has not ended.
-    fn names_in_use(&self, grace: u64) -> BTreeSet<DomainName> {
+    fn names_in_use(&self, grace: Duration) -> BTreeSet<DomainName> {
         let in_use = self.0.iter().filter(|(_, saved)| saved.need(grace) != AppNeed::Ended);
         in_use.map(|(key, _)| key.name.clone()).collect()
     }
 
     /// Removes the entries of ended apps whose name another app uses.
-    fn forget_replaced(&mut self, grace: u64) {
+    fn forget_replaced(&mut self, grace: Duration) {
         let in_use = self.names_in_use(grace);
         self.0.retain(|key, saved| {
             saved.need(grace) != AppNeed::Ended
@@ -351,7 +353,7 @@ impl AppNames {
 
     /// What happens to the records of each name. Of several apps, a running one counts, and
     /// among these the first one with options.
-    pub fn requests(&self, grace: u64) -> BTreeMap<DomainName, AppRequest> {
+    pub fn requests(&self, grace: Duration) -> BTreeMap<DomainName, AppRequest> {
         let mut requests: BTreeMap<DomainName, AppRequest> = BTreeMap::new();
         for (key, saved) in &self.0 {
             let rank = (saved.need(grace), saved.options.is_empty());
@@ -372,7 +374,7 @@ impl AppNames {
     }
 
     /// Removes a name whose records were deleted, unless an app requests it again.
-    pub fn forget_ended(&mut self, name: &DomainName, grace: u64) {
+    pub fn forget_ended(&mut self, name: &DomainName, grace: Duration) {
         self.0.retain(|key, saved| key.name != *name || saved.need(grace) != AppNeed::Ended);
     }
 

@@ -6,6 +6,7 @@
 //! single observation for a long absence.
 
 use crate::Timestamp;
+use core::time::Duration;
 
 /// What happens to values created by Dynflare that are no longer needed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -26,21 +27,21 @@ pub enum FamilyRequirement {
     Required,
 }
 
-/// How long there must be no address before records are deleted, in seconds. This is enough for a
+/// How long there must be no address before records are deleted. This is enough for a
 /// router to restart and for an interface to be reconfigured.
-pub const DEFAULT_GRACE: u64 = 10 * 60;
+pub const DEFAULT_GRACE: Duration = Duration::from_mins(10);
 
 /// The settings of one record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RecordPolicy {
     /// What happens when a deterministic source reports that there is no address.
     pub on_no_address: CleanupPolicy,
-    /// How long the source must report this first, in seconds.
-    pub grace: u64,
+    /// How long the source must report this first.
+    pub grace: Duration,
     /// What happens when the program is stopped.
     pub on_stop: CleanupPolicy,
-    /// After how many seconds unchanged values are written again. `None` disables this.
-    pub refresh_after: Option<u64>,
+    /// The time after which unchanged values are written again. `None` disables this.
+    pub refresh_after: Option<Duration>,
 }
 
 impl Default for RecordPolicy {
@@ -79,16 +80,16 @@ impl Absence {
     /// successive observations are therefore needed. An absence that has reached `grace` does not
     /// change.
     #[must_use]
-    pub fn extended(self, now: Timestamp, grace: u64) -> Self {
-        if self.left(grace) == 0 && !self.is_interrupted() {
+    pub fn extended(self, now: Timestamp, grace: Duration) -> Self {
+        if self.left(grace).is_zero() && !self.is_interrupted() {
             return self;
         }
-        let elapsed = now.since(self.seen).min(grace.div_ceil(2));
+        let elapsed = now.since(self.seen).as_secs().min(grace.as_secs().div_ceil(2));
         Self { seen: now, lasted: self.lasted.saturating_add(elapsed) }
     }
 
     /// Continues an `earlier` absence with another observation, or starts one.
-    pub(crate) fn observed(earlier: Option<Self>, now: Timestamp, grace: u64) -> Self {
+    pub(crate) fn observed(earlier: Option<Self>, now: Timestamp, grace: Duration) -> Self {
         earlier.map_or(Self::begin(now), |earlier| earlier.extended(now, grace))
     }
 
@@ -96,8 +97,8 @@ impl Absence {
     /// and afterwards at least [`DEFAULT_GRACE`] is left, or all of `grace` if that is shorter:
     /// what was absent may be starting again.
     #[must_use]
-    pub fn interrupted(self, grace: u64) -> Self {
-        Self { seen: NEVER, lasted: self.lasted.min(grace.saturating_sub(DEFAULT_GRACE)) }
+    pub fn interrupted(self, grace: Duration) -> Self {
+        Self { seen: NEVER, lasted: self.lasted.min(grace.saturating_sub(DEFAULT_GRACE).as_secs()) }
     }
 
     /// Whether nothing was observed since [`Self::interrupted`].
@@ -105,9 +106,9 @@ impl Absence {
         self.seen == NEVER
     }
 
-    /// How many seconds are missing until `grace`.
-    pub fn left(&self, grace: u64) -> u64 {
-        grace.saturating_sub(self.lasted)
+    /// How much time is missing until `grace`.
+    pub fn left(&self, grace: Duration) -> Duration {
+        grace.saturating_sub(Duration::from_secs(self.lasted))
     }
 }
 
@@ -126,7 +127,9 @@ pub enum GraceState {
 mod tests {
     use super::*;
 
-    fn looks(offsets: &[u64], grace: u64) -> Absence {
+    const GRACE: Duration = Duration::from_mins(10);
+
+    fn looks(offsets: &[u64], grace: Duration) -> Absence {
         let mut times = offsets.iter().copied().map(Timestamp::from_secs);
         let first = times.next().expect("at least one observation");
         times.fold(Absence::begin(first), |absence, now| absence.extended(now, grace))
@@ -134,53 +137,54 @@ mod tests {
 
     #[test]
     fn frequent_observations_count_with_the_time_between_them() {
-        assert_eq!(looks(&[100], 600).left(600), 600);
-        assert_eq!(looks(&[100, 160, 220], 600).left(600), 480);
-        assert_eq!(looks(&[0, 150, 300, 450, 600], 600).left(600), 0);
+        assert_eq!(looks(&[100], GRACE).left(GRACE).as_secs(), 600);
+        assert_eq!(looks(&[100, 160, 220], GRACE).left(GRACE).as_secs(), 480);
+        assert_eq!(looks(&[0, 150, 300, 450, 600], GRACE).left(GRACE).as_secs(), 0);
     }
 
     #[test]
     fn a_single_long_gap_or_clock_change_is_not_enough() {
         let year = 365 * 24 * 60 * 60;
-        assert_eq!(looks(&[0, year], 600).left(600), 300);
-        assert_eq!(looks(&[0, year, year + 1], 600).left(600), 299);
+        assert_eq!(looks(&[0, year], GRACE).left(GRACE).as_secs(), 300);
+        assert_eq!(looks(&[0, year, year + 1], GRACE).left(GRACE).as_secs(), 299);
         assert_eq!(
-            looks(&[0, 3_600, 7_200], 600).left(600),
+            looks(&[0, 3_600, 7_200], GRACE).left(GRACE).as_secs(),
             0,
             "an hourly cron job needs three runs"
         );
-        assert_eq!(looks(&[year, 0], 600).left(600), 600, "the clock was set back");
-        assert_eq!(looks(&[year, 0, 60], 600).left(600), 540);
+        assert_eq!(looks(&[year, 0], GRACE).left(GRACE).as_secs(), 600, "the clock was set back");
+        assert_eq!(looks(&[year, 0, 60], GRACE).left(GRACE).as_secs(), 540);
     }
 
     #[test]
     fn after_an_interruption_enough_time_for_a_restart_is_left() {
-        let interrupted = looks(&[0, 300, 599], 600).interrupted(600);
+        let interrupted = looks(&[0, 300, 599], GRACE).interrupted(GRACE);
         assert_eq!(
-            interrupted.extended(Timestamp::from_secs(100_000), 600).left(600),
+            interrupted.extended(Timestamp::from_secs(100_000), GRACE).left(GRACE).as_secs(),
             600,
             "the time in between does not count"
         );
         assert_eq!(
             interrupted
-                .extended(Timestamp::from_secs(100_000), 600)
-                .extended(Timestamp::from_secs(100_060), 600)
-                .left(600),
+                .extended(Timestamp::from_secs(100_000), GRACE)
+                .extended(Timestamp::from_secs(100_060), GRACE)
+                .left(GRACE)
+                .as_secs(),
             540
         );
-        let day = 24 * 60 * 60;
-        assert_eq!(looks(&[0, day / 2, day], day).interrupted(day).left(day), DEFAULT_GRACE);
+        let day = Duration::from_hours(24);
+        assert_eq!(looks(&[0, 43_200, 86_400], day).interrupted(day).left(day), DEFAULT_GRACE);
         assert_eq!(
-            looks(&[0, 300], day).interrupted(day).left(day),
-            day - 300,
+            looks(&[0, 300], day).interrupted(day).left(day).as_secs(),
+            86_400 - 300,
             "most of it is left anyway"
         );
     }
 
     #[test]
     fn without_a_grace_period_one_observation_is_enough() {
-        assert_eq!(Absence::begin(Timestamp::from_secs(5)).left(0), 0);
-        let long = looks(&[0, 300, 600], 600);
-        assert_eq!(long.extended(Timestamp::from_secs(10_000), 600), long);
+        assert_eq!(Absence::begin(Timestamp::from_secs(5)).left(Duration::ZERO), Duration::ZERO);
+        let long = looks(&[0, 300, 600], GRACE);
+        assert_eq!(long.extended(Timestamp::from_secs(10_000), GRACE), long);
     }
 }

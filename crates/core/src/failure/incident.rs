@@ -20,15 +20,16 @@ use crate::serialization::{is_default, null_as_default, rows};
 use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::vec::Vec;
+use core::time::Duration;
 
 pub mod impact;
 
-/// After how long an incident is forgotten if the record is no longer checked, in seconds. It may
+/// After how long an incident is forgotten if the record is no longer checked. It may
 /// have been removed from the configuration.
-pub const FORGOTTEN_AFTER: u64 = 30 * 24 * 60 * 60;
+pub const FORGOTTEN_AFTER: Duration = Duration::from_hours(30 * 24);
 
-/// How many seconds must be between two further alarms about a record.
-const FURTHER_ALARM_INTERVAL: u64 = 6 * 60 * 60;
+/// The shortest time between two further alarms about a record.
+const FURTHER_ALARM_INTERVAL: Duration = Duration::from_hours(6);
 
 /// The state of a failing record in the scheduler.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -146,7 +147,7 @@ impl IncidentEntry {
     /// For how many seconds of the incident the record is known to have lacked its address.
     pub fn outdated_seconds(&self, now: Timestamp) -> u64 {
         let current = match self.impact {
-            Some(FailureImpact::WrongAddress { since, .. }) => now.since(since),
+            Some(FailureImpact::WrongAddress { since, .. }) => now.since(since).as_secs(),
             Some(FailureImpact::RightAddress | FailureImpact::Unknown) | None => 0,
         };
         self.earlier_outdated_seconds.saturating_add(current)

@@ -30,15 +30,16 @@ use crate::serialization::{is_default, rows};
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::{String, ToString as _};
 use alloc::vec::Vec;
+use core::time::Duration;
 use open_problem::is_before_clock_was_set;
 
 /// The earliest time that a correct clock can show: 2025-01-01.
 pub const EARLIEST_TIME: Timestamp = Timestamp::from_secs(1_735_689_600);
 
-/// After how many seconds without a sign of life Dynflare counts as not running.
-pub const GAP_TIME: u64 = 2 * HOUR;
+/// After how long without a sign of life Dynflare counts as not running.
+pub const GAP_TIME: Duration = Duration::from_hours(2);
 
-const HOUR: u64 = 60 * 60;
+const HOUR: Duration = Duration::from_hours(1);
 
 /// All open problems, and the records that have them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -78,7 +79,7 @@ pub struct ProblemAge {
     /// The number of checks that have seen it. It stops growing once the problem is reported.
     pub checks: u32,
     /// The time since the first of them.
-    pub seconds: u64,
+    pub duration: Duration,
 }
 
 /// A problem for the history. It has ended at [`OpenProblem::last_seen`].
@@ -127,8 +128,8 @@ impl OpenProblems {
         }
         membership.checks = membership.checks.saturating_add(is_brief.into());
 
-        let seconds = now.since(membership.since);
-        let age = ProblemAge { checks: membership.checks, seconds };
+        let duration = now.since(membership.since);
+        let age = ProblemAge { checks: membership.checks, duration };
         problems.insert(0, membership);
         age
     }
@@ -147,7 +148,7 @@ impl OpenProblems {
         if problem.stage == ProblemStage::Brief {
             problem.checks = problem.checks.saturating_add(1);
         }
-        ProblemAge { checks: problem.checks, seconds: now.since(problem.since) }
+        ProblemAge { checks: problem.checks, duration: now.since(problem.since) }
     }
 
     fn note_seen(
@@ -398,7 +399,7 @@ impl OpenProblems {
         let [own, others] = [self, other].map(|problems| {
             let open = problems
                 .all()
-                .map(|(key, one)| (key, one.essence(), one.last_seen.as_secs() / HOUR));
+                .map(|(key, one)| (key, one.essence(), one.last_seen.as_secs() / HOUR.as_secs()));
             let rows = problems.records.iter().map(|(record, row)| {
                 (record, row.is_outdated, problems.of_record(record).collect::<Vec<_>>())
             });

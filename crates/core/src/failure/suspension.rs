@@ -57,13 +57,13 @@ impl Suspension {
     /// suspension has ended.
     pub fn remaining(&self, now: Timestamp) -> Option<SuspensionPeriod> {
         let Some(period) = self.period() else { return Some(SuspensionPeriod::UntilChanged) };
-        let remaining = period.end().since(now).min(period.seconds);
-        period.is_running(now).then(|| SuspensionPeriod::For(Duration::from_secs(remaining)))
+        let remaining = period.end().since(now).min(period.length);
+        period.is_running(now).then_some(SuspensionPeriod::For(remaining))
     }
 
     /// Its start and its length. `None` if it does not end by itself.
     pub fn period(&self) -> Option<WaitPeriod> {
-        Some(WaitPeriod { start: self.since, seconds: self.until?.since(self.since) })
+        Some(WaitPeriod { start: self.since, length: self.until?.since(self.since) })
     }
 
     /// The answer as a fault, without its time.

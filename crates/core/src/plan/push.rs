@@ -7,6 +7,7 @@ use crate::record::{RrSetKey, comparison_form};
 use alloc::collections::BTreeSet;
 use alloc::string::String;
 use alloc::vec::Vec;
+use core::time::Duration;
 
 /// Whether values must be written again although they have not changed. Some providers delete names
 /// that are not refreshed.
@@ -22,7 +23,7 @@ impl RefreshState {
     /// Whether a refresh is due. `after` is the configured interval, and `written` the time of the
     /// last write. If that is unknown or in the future (the clock was set back), a refresh is due,
     /// which costs at most one unnecessary write.
-    pub fn of(after: Option<u64>, written: Option<Timestamp>, now: Timestamp) -> Self {
+    pub fn of(after: Option<Duration>, written: Option<Timestamp>, now: Timestamp) -> Self {
         let Some(after) = after else { return Self::NotDue };
         match written.and_then(|written| now.checked_since(written)) {
             Some(age) if age < after => Self::NotDue,

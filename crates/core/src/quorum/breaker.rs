@@ -13,19 +13,20 @@ use alloc::borrow::ToOwned;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
+use core::time::Duration;
 
 /// How many successive failures open a breaker.
 pub const PATIENCE: u32 = 3;
 
-/// How long a breaker is open at first, in seconds. Each further failure doubles the time.
-pub const FIRST_WAIT: u64 = 5 * 60;
+/// How long a breaker is open at first. Each further failure doubles the time.
+pub const FIRST_WAIT: Duration = Duration::from_mins(5);
 
-/// The longest time that a breaker is open, in seconds. Also limits `Retry-After`.
-pub const LONGEST_WAIT: u64 = 24 * 60 * 60;
+/// The longest time that a breaker is open. Also limits `Retry-After`.
+pub const LONGEST_WAIT: Duration = Duration::from_hours(24);
 
-/// How long an operator is avoided after a request if others are available, in seconds. Equals the
+/// How long an operator is avoided after a request if others are available. Equals the
 /// default interval.
-pub const INTERVAL: u64 = 5 * 60;
+pub const INTERVAL: Duration = Duration::from_mins(5);
 
 /// The priority of a source when the panel is selected.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -91,8 +92,8 @@ pub enum SourceRequestOutcome {
     Failed,
     /// The vote was decided before it answered.
     Unheard,
-    /// It asked for a pause of this many seconds (`Retry-After` with status 429 or 503).
-    AskedForRest(u64),
+    /// It asked for a pause of this length (`Retry-After` with status 429 or 503).
+    AskedForRest(Duration),
 }
 
 impl SourceBreaker {
@@ -109,20 +110,20 @@ impl SourceBreaker {
                     .saturating_add(u32::from(event == SourceRequestOutcome::Dissented));
             }
             SourceRequestOutcome::Unheard => {}
-            SourceRequestOutcome::Failed => self.fail(now, 0),
-            SourceRequestOutcome::AskedForRest(seconds) => {
-                self.fail(now, seconds.min(LONGEST_WAIT));
+            SourceRequestOutcome::Failed => self.fail(now, Duration::ZERO),
+            SourceRequestOutcome::AskedForRest(pause) => {
+                self.fail(now, pause.min(LONGEST_WAIT));
             }
         }
     }
 
-    fn fail(&mut self, now: Timestamp, pause: u64) {
+    fn fail(&mut self, now: Timestamp, pause: Duration) {
         self.failures = self.failures.saturating_add(1);
-        let wait = self.failures.checked_sub(PATIENCE).map_or(0, |doublings| {
-            FIRST_WAIT.saturating_mul(1 << doublings.min(32)).min(LONGEST_WAIT)
+        let wait = self.failures.checked_sub(PATIENCE).map_or(Duration::ZERO, |doublings| {
+            FIRST_WAIT.saturating_mul(1 << doublings.min(31)).min(LONGEST_WAIT)
         });
         let wait = wait.max(pause);
-        self.until = (wait > 0).then(|| now.plus(wait));
+        self.until = (!wait.is_zero()).then(|| now.plus(wait));
     }
 
     /// The state of its breaker.
@@ -264,11 +265,11 @@ mod tests {
     #[test]
     fn the_wait_doubles_up_to_a_day() {
         let mut breaker = SourceBreaker::default();
-        let mut last = 0;
+        let mut last = Duration::ZERO;
         for failure in 1..200 {
             breaker.note(SourceRequestOutcome::Failed, Timestamp::EPOCH);
-            let wait = breaker.until.map_or(0, Timestamp::as_secs);
-            assert!(wait >= last && wait <= LONGEST_WAIT, "{failure}: {wait}");
+            let wait = breaker.until.unwrap_or_default().since(Timestamp::EPOCH);
+            assert!(wait >= last && wait <= LONGEST_WAIT, "{failure}: {wait:?}");
             last = wait;
         }
         assert_eq!(last, LONGEST_WAIT);
@@ -277,17 +278,20 @@ mod tests {
     #[test]
     fn respects_retry_after_up_to_a_day() {
         assert_eq!(
-            after(&[(SourceRequestOutcome::AskedForRest(600), Timestamp::from_secs(100))])
-                .state(Timestamp::from_secs(100)),
+            after(&[(
+                SourceRequestOutcome::AskedForRest(Duration::from_mins(10)),
+                Timestamp::from_secs(100)
+            )])
+            .state(Timestamp::from_secs(100)),
             BreakerState::Open(Timestamp::from_secs(700))
         );
         assert_eq!(
-            after(&[(SourceRequestOutcome::AskedForRest(u64::MAX), Timestamp::EPOCH)])
+            after(&[(SourceRequestOutcome::AskedForRest(Duration::MAX), Timestamp::EPOCH)])
                 .state(Timestamp::EPOCH),
-            BreakerState::Open(Timestamp::from_secs(LONGEST_WAIT))
+            BreakerState::Open(Timestamp::EPOCH.plus(LONGEST_WAIT))
         );
         assert_eq!(
-            after(&[(SourceRequestOutcome::AskedForRest(0), Timestamp::EPOCH)])
+            after(&[(SourceRequestOutcome::AskedForRest(Duration::ZERO), Timestamp::EPOCH)])
                 .state(Timestamp::EPOCH),
             BreakerState::Closed
         );
@@ -297,10 +301,13 @@ mod tests {
     fn a_source_has_lower_priority_for_an_interval_after_a_request() {
         let breaker = after(&[(SourceRequestOutcome::Answered, Timestamp::from_secs(1_000))]);
         assert_eq!(
-            breaker.priority(Timestamp::from_secs(1_000 + INTERVAL - 1)),
+            breaker.priority(Timestamp::from_secs(1_000 + INTERVAL.as_secs() - 1)),
             SourcePriority::Rested
         );
-        assert_eq!(breaker.priority(Timestamp::from_secs(1_000 + INTERVAL)), SourcePriority::Drawn);
+        assert_eq!(
+            breaker.priority(Timestamp::from_secs(1_000 + INTERVAL.as_secs())),
+            SourcePriority::Drawn
+        );
         assert_eq!(
             breaker.priority(Timestamp::EPOCH),
             SourcePriority::Drawn,
@@ -321,7 +328,7 @@ mod tests {
         breakers.note(
             "b2",
             Family::V4,
-            SourceRequestOutcome::AskedForRest(600),
+            SourceRequestOutcome::AskedForRest(Duration::from_mins(10)),
             Timestamp::from_secs(1_000),
         );
         breakers.note("c1", Family::V4, SourceRequestOutcome::Unheard, Timestamp::from_secs(1_000));
@@ -336,7 +343,7 @@ mod tests {
                 SourcePriority::Rested
             ]
         );
-        let later = 1_000 + INTERVAL;
+        let later = 1_000 + INTERVAL.as_secs();
         assert_eq!(
             priorities(Family::V4, Timestamp::from_secs(later)),
             [
@@ -352,8 +359,10 @@ mod tests {
 
     #[test]
     fn a_clock_set_back_does_not_keep_a_breaker_open() {
-        let breaker =
-            after(&[(SourceRequestOutcome::AskedForRest(600), Timestamp::from_secs(10_000_000))]);
+        let breaker = after(&[(
+            SourceRequestOutcome::AskedForRest(Duration::from_mins(10)),
+            Timestamp::from_secs(10_000_000),
+        )]);
         assert_eq!(breaker.state(Timestamp::from_secs(100)), BreakerState::OnTrial);
     }
 

@@ -357,7 +357,7 @@ mod tests {
         // The rounds are twice as frequent as the interval, with twice as many operators as panel
         // members.
         for round in 0..200 {
-            let now = 1_000_000 + round * INTERVAL / 2;
+            let now = 1_000_000 + round * INTERVAL.as_secs() / 2;
             let candidates = (0..SOURCES.len()).map(|source| voter(source / 2)).collect();
             let pool = Pool::new(candidates, &[], &rules).expect("a pool");
             let order = pool
@@ -370,7 +370,7 @@ mod tests {
             for (source, operator) in order[..3].iter().map(|index| SOURCES[*index]) {
                 let before = asked.insert(operator, now);
                 assert!(
-                    before.is_none_or(|before| now - before >= INTERVAL),
+                    before.is_none_or(|before| now - before >= INTERVAL.as_secs()),
                     "{operator} in round {round}"
                 );
                 breakers.note(

@@ -16,6 +16,7 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::net::IpAddr;
+use core::time::Duration;
 
 pub mod detour;
 pub mod new_vpn;
@@ -76,8 +77,8 @@ pub struct UplinkCandidate {
     pub standing: UplinkState,
     /// Since when every round has accepted an address; `None` if the last round did not.
     pub since: Option<Timestamp>,
-    /// How long it must have worked before records return to it, in seconds.
-    pub hold_down: u64,
+    /// How long it must have worked before records return to it.
+    pub hold_down: Duration,
 }
 
 /// The selection from a list.
@@ -110,7 +111,8 @@ pub fn choose(
         let is_usable = |index: &usize| state(*index) != UplinkState::Silent;
         let is_stable = |index: &usize| {
             let UplinkCandidate { since, hold_down, .. } = candidates[*index];
-            let has_settled = since.map_or(hold_down == 0, |since| now.since(since) >= hold_down);
+            let has_settled =
+                since.map_or(hold_down.is_zero(), |since| now.since(since) >= hold_down);
             has_settled && state(*index) == UplinkState::Agreed
         };
         match current.filter(|index| *index < candidates.len() && is_usable(index)) {
@@ -280,7 +282,7 @@ mod tests {
     const NOW: Timestamp = Timestamp::from_secs(10_000);
 
     fn one(state: UplinkState, since: Option<Timestamp>) -> UplinkCandidate {
-        UplinkCandidate { standing: state, since, hold_down: 300 }
+        UplinkCandidate { standing: state, since, hold_down: Duration::from_mins(5) }
     }
 
     #[test]
@@ -297,9 +299,13 @@ mod tests {
             choose(&[one(Agreed, since), one(Agreed, Some(Timestamp::EPOCH))], Some(1), NOW)
         };
         assert_eq!(back(None), UplinkChoice::Follow(1));
-        assert_eq!(back(Some(NOW.minus(299))), UplinkChoice::Follow(1));
-        assert_eq!(back(Some(NOW.minus(300))), UplinkChoice::Follow(0));
-        assert_eq!(back(Some(NOW.plus(5_000))), UplinkChoice::Follow(1), "the clock was set back");
+        assert_eq!(back(Some(NOW.minus(Duration::from_secs(299)))), UplinkChoice::Follow(1));
+        assert_eq!(back(Some(NOW.minus(Duration::from_mins(5)))), UplinkChoice::Follow(0));
+        assert_eq!(
+            back(Some(NOW.plus(Duration::from_secs(5000)))),
+            UplinkChoice::Follow(1),
+            "the clock was set back"
+        );
     }
 
     #[test]
@@ -387,10 +393,13 @@ mod tests {
         let address = "192.0.2.1".parse().expect("an address");
         uplinks.note("fibre", Family::V4, Some(address), Timestamp::from_secs(100));
         let before = uplinks.observation("fibre", Family::V4).expect("the uplink has a history");
-        uplinks.note_network_only("fibre", Family::V4, before.last.plus(7));
+        uplinks.note_network_only("fibre", Family::V4, before.last.plus(Duration::from_secs(7)));
         let observation =
             uplinks.observation("fibre", Family::V4).expect("the uplink has a history");
-        assert_eq!((observation.address, observation.last), (address, before.last.plus(7)));
+        assert_eq!(
+            (observation.address, observation.last),
+            (address, before.last.plus(Duration::from_secs(7)))
+        );
         uplinks.note_network_only("copper", Family::V4, Timestamp::from_secs(1));
         assert_eq!(
             uplinks.observation("copper", Family::V4),

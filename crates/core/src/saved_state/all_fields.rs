@@ -12,9 +12,10 @@ use crate::record::AccountRrSetKey;
 use crate::saved_state::groups::copy_entry;
 use crate::saved_state::{KEPT_FOR, PastChange, SavedState};
 use crate::serialization::map_changes::apply_changes;
+use core::time::Duration;
 
-/// How long it is stored whether a deleted record was proxied, in seconds.
-const PROXY_KEPT_FOR: u64 = 90 * 24 * 60 * 60;
+/// How long it is stored whether a deleted record was proxied.
+const PROXY_KEPT_FOR: Duration = Duration::from_hours(90 * 24);
 
 impl SavedState {
     /// Whether later processes would make the same decisions and notifications with both states.

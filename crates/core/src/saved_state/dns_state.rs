@@ -7,8 +7,9 @@ use crate::saved_state::dns_finding::{DnsDifference, DnsFinding, DnsObstacle};
 use crate::serialization::is_default;
 use alloc::string::String;
 use alloc::vec::Vec;
+use core::time::Duration;
 
-pub(crate) const HOUR: u64 = 60 * 60;
+pub(crate) const HOUR: Duration = Duration::from_hours(1);
 
 /// Why a difference is a warning, and not an error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -133,9 +134,9 @@ impl DnsState {
             || self.last_look.is_none_or(|at| at.distance(now) >= HOUR)
     }
 
-    /// How many seconds the user must wait before the next forced repeat.
-    pub fn forced_repeat_wait(&self, now: Timestamp) -> u64 {
-        self.last_forced.map_or(0, |at| HOUR.saturating_sub(at.distance(now)))
+    /// How long the user must wait before the next forced repeat.
+    pub fn forced_repeat_wait(&self, now: Timestamp) -> Duration {
+        self.last_forced.map_or(Duration::ZERO, |at| HOUR.saturating_sub(at.distance(now)))
     }
 
     /// Notes that the user has forced a repeat.

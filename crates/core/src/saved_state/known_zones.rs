@@ -10,10 +10,11 @@ use crate::serialization::rows;
 use alloc::borrow::ToOwned;
 use alloc::collections::BTreeMap;
 use alloc::string::String;
+use core::time::Duration;
 
-/// How long a zone is used without asking the provider, in seconds. A longer zone could contain the
+/// How long a zone is used without asking the provider. A longer zone could contain the
 /// record by then.
-const MAX_AGE: u64 = 24 * 60 * 60;
+const MAX_AGE: Duration = Duration::from_hours(24);
 
 /// The zones that were found in the last 24 hours.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -82,7 +83,10 @@ mod tests {
         let mut zones = KnownZones::default();
         zones.note(query("www.example.org"), zone("1", NOW));
         assert_eq!(
-            zones.find(&query("www.example.org"), NOW.plus(MAX_AGE - 1)),
+            zones.find(
+                &query("www.example.org"),
+                NOW.plus(MAX_AGE.saturating_sub(Duration::from_secs(1)))
+            ),
             Some(&zone("1", NOW))
         );
         assert_eq!(zones.find(&query("www.example.org"), NOW.plus(MAX_AGE)), None);
@@ -99,7 +103,7 @@ mod tests {
         let (mut merged, mut after) = (before.clone(), before.clone());
         merged.note(query("c.example.org"), zone("1", NOW));
         after.0.remove(&query("a.example.org"));
-        after.note(query("b.example.org"), zone("2", NOW.plus(1)));
+        after.note(query("b.example.org"), zone("2", NOW.plus(Duration::from_secs(1))));
         merged.merge(&before, &after);
         let ids = ["a", "b", "c"].map(|name| {
             merged

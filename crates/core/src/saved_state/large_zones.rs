@@ -6,9 +6,10 @@
 use crate::Timestamp;
 use crate::record::zone::ZoneQuery;
 use crate::saved_state::SavedState;
+use core::time::Duration;
 
-/// How long a size is used, in seconds. The zone may have shrunk by then.
-const MAX_AGE: u64 = 24 * 60 * 60;
+/// How long a size is used. The zone may have shrunk by then.
+const MAX_AGE: Duration = Duration::from_hours(24);
 
 /// A zone whose listing was abandoned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,9 +63,19 @@ mod tests {
     fn a_size_expires_after_a_day_even_if_each_run_notes_it_again() {
         let mut state = SavedState::default();
         state.note_exceeded_pages(zone("home"), 3, NOW);
-        state.note_exceeded_pages(zone("home"), 3, NOW.plus(MAX_AGE - 1));
+        state.note_exceeded_pages(
+            zone("home"),
+            3,
+            NOW.plus(MAX_AGE.saturating_sub(Duration::from_secs(1))),
+        );
 
-        assert_eq!(state.exceeded_pages(&zone("home"), NOW.plus(MAX_AGE - 1)), 3);
+        assert_eq!(
+            state.exceeded_pages(
+                &zone("home"),
+                NOW.plus(MAX_AGE.saturating_sub(Duration::from_secs(1)))
+            ),
+            3
+        );
         assert_eq!(state.exceeded_pages(&zone("home"), NOW.plus(MAX_AGE)), 0);
         assert_eq!(state.exceeded_pages(&zone("office"), NOW), 0);
 

@@ -9,9 +9,10 @@ use crate::record::AccountRrSetKey;
 use crate::saved_state::SavedState;
 use alloc::collections::{BTreeMap, BTreeSet};
 use core::net::IpAddr;
+use core::time::Duration;
 
-/// For how many seconds slow name servers may still return an address that a record no longer has.
-pub const NAME_SERVER_LAG: u64 = 30 * 60;
+/// For how long slow name servers may still return an address that a record no longer has.
+pub const NAME_SERVER_LAG: Duration = Duration::from_mins(30);
 
 /// These addresses of one record.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -9,18 +9,19 @@ use alloc::borrow::ToOwned;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::String;
+use core::time::Duration;
 
 pub mod wording;
 
-/// How long a hint is remembered that no longer applies, in seconds. If it applies again after
+/// How long a hint is remembered that no longer applies. If it applies again after
 /// that, it is shown again.
-pub const FORGOTTEN_AFTER: u64 = 8 * DAY;
+pub const FORGOTTEN_AFTER: Duration = Duration::from_hours(8 * 24);
 
-/// The stored time is only updated after this many seconds, so that not every run writes the state.
-const DAY: u64 = 24 * 60 * 60;
+/// The stored time is only updated after this time, so that not every run writes the state.
+const DAY: Duration = Duration::from_hours(24);
 
-/// A hint that has applied within this many seconds probably did so in the last daily run.
-const RECENT: u64 = 2 * DAY + 60 * 60;
+/// A hint that has applied within this time probably did so in the last daily run.
+const RECENT: Duration = Duration::from_hours(49);
 
 /// The start of the text that stands for all notes about apps.
 const APP_NOTES: &str = "notes about apps ";
@@ -179,7 +180,10 @@ mod tests {
         let mut notices = ShownNotices::default();
         assert!(notices.note_shown("everybody can read it", NOW));
         let first = notices.clone();
-        assert!(!notices.note_shown("everybody can read it", NOW.plus(DAY - 1)));
+        assert!(!notices.note_shown(
+            "everybody can read it",
+            NOW.plus(DAY.saturating_sub(Duration::from_secs(1)))
+        ));
         assert_eq!(notices, first, "the state has not changed");
         for week in 1..10 {
             assert!(!notices.note_shown("everybody can read it", NOW.plus(week * 7 * DAY)));

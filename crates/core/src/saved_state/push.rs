@@ -8,13 +8,14 @@ use crate::saved_state::{AccountRrSetKey, SavedState, SettingsFingerprint};
 #[cfg(feature = "serde")]
 use crate::serialization::is_default;
 use alloc::string::String;
+use core::time::Duration;
 
-/// The minimum time between two updates with unchanged values, in seconds. Providers block clients
+/// The minimum time between two updates with unchanged values. Providers block clients
 /// that send them too often.
-pub const MIN_REPEAT_INTERVAL: u64 = 60 * 60;
+pub const MIN_REPEAT_INTERVAL: Duration = Duration::from_hours(1);
 
-/// The longest time between two updates that have no effect, in seconds.
-const MAX_REPEAT_INTERVAL: u64 = 24 * MIN_REPEAT_INTERVAL;
+/// The longest time between two updates that have no effect.
+const MAX_REPEAT_INTERVAL: Duration = Duration::from_hours(24);
 
 /// The last request for a record set at a provider whose records cannot be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -128,9 +129,9 @@ impl PushRepeats {
         }
     }
 
-    /// The time until the next correction, in seconds. It doubles with each one that has no effect.
-    fn correction_interval(&self) -> u64 {
-        let factor = 2_u64.saturating_pow(self.without_effect.saturating_sub(1));
+    /// The time until the next correction. It doubles with each one that has no effect.
+    fn correction_interval(&self) -> Duration {
+        let factor = 2_u32.saturating_pow(self.without_effect.saturating_sub(1));
         MIN_REPEAT_INTERVAL.saturating_mul(factor).min(MAX_REPEAT_INTERVAL)
     }
 

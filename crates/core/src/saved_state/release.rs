@@ -85,7 +85,7 @@ impl SavedState {
         }
 
         for (account, keys) in by_account {
-            if keys.iter().any(|key| self.dns_state(key).forced_repeat_wait(now) > 0) {
+            if keys.iter().any(|key| !self.dns_state(key).forced_repeat_wait(now).is_zero()) {
                 continue;
             }
 

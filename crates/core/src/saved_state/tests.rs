@@ -14,6 +14,7 @@ use alloc::format;
 use alloc::string::{String, ToString};
 use alloc::vec;
 use alloc::vec::Vec;
+use core::time::Duration;
 
 const NOW: Timestamp = Timestamp::from_secs(1_800_000_000);
 
@@ -96,7 +97,11 @@ fn an_intended_value_is_managed_but_not_published_until_confirmed() {
         saved_state.managed_values(&place("home")),
         strings(&["192.0.2.1", "192.0.2.2", "192.0.2.3"])
     );
-    saved_state.note_published(&place("home"), &strings(&["192.0.2.3"]), NOW.plus(1));
+    saved_state.note_published(
+        &place("home"),
+        &strings(&["192.0.2.3"]),
+        NOW.plus(Duration::from_secs(1)),
+    );
     assert_eq!(saved_state.managed_values(&place("home")), strings(&["192.0.2.3"]));
 }
 
@@ -192,7 +197,7 @@ fn changes_are_kept_in_order_up_to_a_limit() {
         saved_state.note_change(
             &place("home"),
             &effect("192.0.2.1", &format!("198.51.100.{count}")),
-            NOW.plus(count),
+            NOW.plus(Duration::from_secs(count)),
         );
     }
     let changes = saved_state.changes(&place("home"));
@@ -200,7 +205,7 @@ fn changes_are_kept_in_order_up_to_a_limit() {
     assert_eq!(
         changes[KEPT - 1],
         PastChange {
-            at: NOW.plus(49),
+            at: NOW.plus(Duration::from_secs(49)),
             from: strings(&["192.0.2.1"]),
             to: strings(&["198.51.100.49"])
         }
@@ -216,7 +221,11 @@ fn a_change_is_unreported_until_it_is_taken() {
         saved_state.note_change(&at, &effect(from, to), NOW);
     }
     assert_eq!(saved_state.take_unreported_changes(&at), saved_state.changes(&at));
-    saved_state.note_change(&at, &effect("192.0.2.3", "192.0.2.4"), NOW.plus(1));
+    saved_state.note_change(
+        &at,
+        &effect("192.0.2.3", "192.0.2.4"),
+        NOW.plus(Duration::from_secs(1)),
+    );
     assert_eq!(saved_state.take_unreported_changes(&at), saved_state.changes(&at)[2..]);
     assert_eq!(saved_state.take_unreported_changes(&at), []);
 }
@@ -241,10 +250,10 @@ fn a_change_of_an_interrupted_run_is_found_later() {
 
 #[test]
 fn a_change_is_forgotten_after_exactly_a_day() {
-    for (age, kept) in [(KEPT_FOR - 1, 1), (KEPT_FOR, 0)] {
+    for (age, kept) in [(KEPT_FOR.as_secs() - 1, 1), (KEPT_FOR.as_secs(), 0)] {
         let mut saved_state = SavedState::default();
         saved_state.note_change(&place("home"), &effect("192.0.2.1", "192.0.2.2"), NOW);
-        saved_state.prune(NOW.plus(age));
+        saved_state.prune(NOW.plus(Duration::from_secs(age)));
         assert_eq!(saved_state.changes(&place("home")).len(), kept, "{age}");
     }
 }
@@ -285,7 +294,7 @@ fn a_deleted_record_is_forgotten_a_day_later_unless_its_name_is_used() {
         saved_state.entries().map(|(key, _)| key.clone()).collect()
     };
     let both = [deleted, existing.clone()];
-    assert_eq!(keys(NOW.plus(KEPT_FOR - 1), false), both);
+    assert_eq!(keys(NOW.plus(KEPT_FOR.saturating_sub(Duration::from_secs(1))), false), both);
     assert_eq!(keys(NOW.plus(KEPT_FOR), true), both);
     assert_eq!(keys(NOW.plus(KEPT_FOR), false), [existing]);
 }
@@ -297,7 +306,8 @@ fn the_proxy_of_a_deleted_record_is_forgotten_after_90_days() {
     saved_state.details_mut(&place("home")).proxied = true;
 
     for (days, is_kept) in [(89, true), (90, false)] {
-        saved_state.forget_deleted_records(NOW.plus(days * 24 * 60 * 60), |_| false);
+        saved_state
+            .forget_deleted_records(NOW.plus(Duration::from_secs(days * 24 * 60 * 60)), |_| false);
         assert_eq!(saved_state.details(&place("home")).is_some(), is_kept, "{days} days");
     }
 }
@@ -332,19 +342,36 @@ fn a_restored_entry_equals_the_original() {
 #[test]
 fn reports_once_that_outdated_values_have_lasted_for_the_grace_period() {
     let mut saved_state = SavedState::default();
-    let mut look = |at| saved_state.note_values_outdated(&place("home"), NOW.plus(at), 600);
+    let mut look = |at| {
+        saved_state.note_values_outdated(
+            &place("home"),
+            NOW.plus(Duration::from_secs(at)),
+            Duration::from_mins(10),
+        )
+    };
     assert_eq!(
         [0, 300, 600, 900].map(&mut look),
         [GraceState::NotYet, GraceState::NotYet, GraceState::SinceNow, GraceState::Already]
     );
-    assert_eq!(saved_state.note_absence(&place("home"), NOW.plus(900), 600), 600);
+    assert_eq!(
+        saved_state.note_absence(
+            &place("home"),
+            NOW.plus(Duration::from_mins(15)),
+            Duration::from_mins(10)
+        ),
+        Duration::from_mins(10)
+    );
     saved_state.note_values_current(&place("home"));
     assert_eq!(
-        saved_state.note_values_outdated(&place("home"), NOW.plus(1_200), 600),
+        saved_state.note_values_outdated(
+            &place("home"),
+            NOW.plus(Duration::from_mins(20)),
+            Duration::from_mins(10)
+        ),
         GraceState::NotYet
     );
     assert_eq!(
-        saved_state.note_values_outdated(&place("other"), NOW, 0),
+        saved_state.note_values_outdated(&place("other"), NOW, Duration::ZERO),
         GraceState::SinceNow,
         "there is no grace period"
     );
@@ -353,21 +380,53 @@ fn reports_once_that_outdated_values_have_lasted_for_the_grace_period() {
 #[test]
 fn an_absence_grows_with_observations_and_ends_with_an_address() {
     let mut saved_state = SavedState::default();
-    assert_eq!(saved_state.note_absence(&place("home"), NOW, 600), 600);
-    assert_eq!(saved_state.note_absence(&place("home"), NOW.plus(300), 600), 300);
     assert_eq!(
-        saved_state.note_absence(&place("other"), NOW.plus(300), 600),
-        600,
+        saved_state.note_absence(&place("home"), NOW, Duration::from_mins(10)).as_secs(),
+        600
+    );
+    assert_eq!(
+        saved_state.note_absence(
+            &place("home"),
+            NOW.plus(Duration::from_mins(5)),
+            Duration::from_mins(10)
+        ),
+        Duration::from_mins(5)
+    );
+    assert_eq!(
+        saved_state.note_absence(
+            &place("other"),
+            NOW.plus(Duration::from_mins(5)),
+            Duration::from_mins(10)
+        ),
+        Duration::from_mins(10),
         "each record set is separate"
     );
-    assert_eq!(saved_state.note_absence(&place("home"), NOW.plus(600), 600), 0);
     assert_eq!(
-        saved_state.note_absence(&place("home"), NOW.plus(900), 600),
-        0,
+        saved_state.note_absence(
+            &place("home"),
+            NOW.plus(Duration::from_mins(10)),
+            Duration::from_mins(10)
+        ),
+        Duration::ZERO
+    );
+    assert_eq!(
+        saved_state.note_absence(
+            &place("home"),
+            NOW.plus(Duration::from_mins(15)),
+            Duration::from_mins(10)
+        ),
+        Duration::ZERO,
         "the grace period has already passed"
     );
     saved_state.end_absence(&place("home"));
-    assert_eq!(saved_state.note_absence(&place("home"), NOW.plus(901), 600), 600);
+    assert_eq!(
+        saved_state.note_absence(
+            &place("home"),
+            NOW.plus(Duration::from_secs(901)),
+            Duration::from_mins(10)
+        ),
+        Duration::from_mins(10)
+    );
     saved_state.end_absence(&place("home"));
     saved_state.end_absence(&place("other"));
     saved_state.end_absence(&place("never seen"));

@@ -18,6 +18,7 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::net::IpAddr;
+use core::time::Duration;
 
 mod followers;
 mod neighbours;
@@ -27,21 +28,18 @@ mod tests;
 pub use followers::AddressDoubt;
 pub use neighbours::PreviousNetworks;
 
-const HOUR: u64 = 60 * 60;
-const DAY: u64 = 24 * HOUR;
-
 /// How long after a change an address is searched for. By then, a router or an hourly client has
 /// updated its own hostnames.
-const WAIT: u64 = HOUR + 5 * 60;
+const WAIT: Duration = Duration::from_mins(65);
 
 /// The shortest time between two listings of a zone.
-const LISTING_INTERVAL: u64 = HOUR;
+const LISTING_INTERVAL: Duration = Duration::from_hours(1);
 
 /// How long an address waits for a successful listing, and how long the result of one is shown.
-const MAX_AGE: u64 = 7 * DAY;
+const MAX_AGE: Duration = Duration::from_hours(7 * 24);
 
 /// How long a hostname must be missing from the results before it is announced again.
-const QUIET_TIME: u64 = 30 * DAY;
+const QUIET_TIME: Duration = Duration::from_hours(30 * 24);
 
 /// How many replaced addresses are saved, apart from those that a hostname still has.
 const MAX_WAITING: usize = 100;
@@ -202,11 +200,11 @@ impl UnlistedState {
     /// How many hostnames are saved for all zones together. The others are only counted.
     pub const MAX_HOSTNAMES: usize = 50;
 
-    /// How many seconds after a change the hostnames with the old address are reported.
-    pub const WAIT: u64 = WAIT;
+    /// How long after a change the hostnames with the old address are reported.
+    pub const WAIT: Duration = WAIT;
 
-    /// For how many seconds the result of a listing is shown.
-    pub const MAX_AGE: u64 = MAX_AGE;
+    /// For how long the result of a listing is shown.
+    pub const MAX_AGE: Duration = MAX_AGE;
 
     /// What is stored for the setting `update_unlisted`.
     pub fn following(&self) -> &FollowState {

@@ -5,6 +5,7 @@ use crate::failure::problem::ProblemAge;
 use crate::scheduler::Scheduler;
 use crate::scheduler::events::{AttemptOutcome, CurrentTime, SchedulerAction};
 use crate::scheduler::tracked_record::{TrackedRecord, alarm_threshold};
+use crate::whole_seconds;
 use alloc::vec::Vec;
 use core::time::Duration;
 
@@ -78,7 +79,7 @@ impl Scheduler {
     pub fn is_worth_alarm(&self, outcome: AttemptOutcome, age: ProblemAge) -> bool {
         let usual = (self.settings.timing.failing_after, self.lasting);
         let (times, lasting) = alarm_threshold(outcome, usual);
-        age.checks >= times && age.seconds >= lasting.as_secs()
+        age.checks >= times && age.duration >= whole_seconds(lasting)
     }
 
     /// The incident of a record.

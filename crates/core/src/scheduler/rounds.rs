@@ -220,7 +220,7 @@ impl Scheduler {
             }
             RegularSchedule::Times(calendar) => {
                 let delay = jitter::random_delay(LATE, self.random.next_u64());
-                let wait = |time: Timestamp| Duration::from_secs(time.since(now.wall).max(1));
+                let wait = |time: Timestamp| time.since(now.wall).max(Duration::from_secs(1));
                 calendar.next(now.wall).map(|time| now.at + wait(time) + delay)
             }
             RegularSchedule::EventsOnly => None,

@@ -31,8 +31,12 @@ const FOR_USER: WaitOutcome = WaitOutcome::Failed(Some(Wait::ForUser));
 
 /// A wait of five minutes after a failure at this time.
 fn waiting_from(seconds: u64) -> WaitOutcome {
-    let until = now(seconds).wall.plus(300);
-    WaitOutcome::Failed(Some(Wait::Timed { until, seconds: 300, reason: WaitReason::Failure }))
+    let until = now(seconds).wall.plus(Duration::from_mins(5));
+    WaitOutcome::Failed(Some(Wait::Timed {
+        until,
+        remaining: Duration::from_mins(5),
+        reason: WaitReason::Failure,
+    }))
 }
 
 fn now(seconds: u64) -> CurrentTime {

@@ -72,7 +72,7 @@ pub(super) struct TrackedRecord {
 impl TrackedRecord {
     /// Continues an incident of an earlier process.
     pub(super) fn resume_incident(&mut self, incident: Incident, now: CurrentTime) {
-        let before = Duration::from_secs(now.wall.since(incident.since));
+        let before = now.wall.since(incident.since);
         self.incident = Some(incident);
         self.incident_age = Stopwatch { started: now.at, before };
     }
@@ -274,7 +274,7 @@ impl TrackedRecord {
 
     /// Counts a failure, and plans the next attempt for the end of its wait.
     fn follow_wait(&mut self, outcome: WaitOutcome, now: CurrentTime, random: u64) {
-        let end_of = |wait: Wait| Some(now.at + Duration::from_secs(wait.until()?.since(now.wall)));
+        let end_of = |wait: Wait| Some(now.at + wait.until()?.since(now.wall));
 
         self.schedule = match outcome {
             WaitOutcome::Failed(wait) if wait.is_none_or(Wait::is_brief) => {

@@ -116,17 +116,15 @@ fn retry_due(result: &RecordResult, now: CurrentTime) -> Option<u64> {
     let delay = match result.wait() {
         None if result.outcome == AttemptOutcome::NotAgreed => DETECTION_DELAY,
         None => return None,
+        Some(WaitOutcome::Failed(None)) => OUTAGE_DELAY,
         // A brief wait that the provider demands counts as an outage.
-        Some(WaitOutcome::Failed(
-            None
-            | Some(Wait::Timed {
-                seconds: ..=61,
-                reason: WaitReason::Requested | WaitReason::MinimumInterval,
-                ..
-            }),
-        )) => OUTAGE_DELAY,
+        Some(WaitOutcome::Failed(Some(Wait::Timed {
+            remaining,
+            reason: WaitReason::Requested | WaitReason::MinimumInterval,
+            ..
+        }))) if remaining.as_secs() <= 61 => OUTAGE_DELAY,
         Some(WaitOutcome::Failed(Some(wait)) | WaitOutcome::Held(wait)) => {
-            wait.until()?.since(now.wall) * SECOND
+            wait.until()?.since(now.wall).as_secs() * SECOND
         }
     };
     Some(now.at.millis() + delay)

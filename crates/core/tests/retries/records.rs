@@ -8,6 +8,7 @@ use dynflare_core::failure::suspension::waits::{
 use dynflare_core::fault::FaultClass;
 use dynflare_core::scheduler::{AttemptOutcome, CurrentTime, WaitOutcome};
 use std::net::IpAddr;
+use std::time::Duration;
 
 /// Each of the two accounts has two records.
 pub(crate) const RECORDS: usize = 4;
@@ -113,7 +114,8 @@ impl Records {
     pub(crate) fn send(&mut self, index: usize, address: IpAddr, now: CurrentTime) -> RecordResult {
         self.requests[index].push(now.at.millis());
         if index == WITH_MINIMUM_INTERVAL {
-            self.minimum_intervals[index] = Some(WaitPeriod { start: now.wall, seconds: 600 });
+            self.minimum_intervals[index] =
+                Some(WaitPeriod { start: now.wall, length: Duration::from_mins(10) });
         }
 
         let reply = self.replies[index];
@@ -133,7 +135,10 @@ impl Records {
                 (FaultClass::Denied, FailureKind::of_refusal(refusal, has_worked))
             }
             Reply::RetryAfter { seconds } => {
-                self.note_requested_wait(index, WaitPeriod { start: now.wall, seconds });
+                self.note_requested_wait(
+                    index,
+                    WaitPeriod { start: now.wall, length: Duration::from_secs(seconds) },
+                );
                 (FaultClass::RateLimited, FailureKind::Outage)
             }
         };

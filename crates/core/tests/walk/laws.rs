@@ -140,11 +140,11 @@ impl Laws {
                 AttemptOutcome::Refused(wait) | AttemptOutcome::Failed(_, wait) => match wait {
                     WaitOutcome::Failed(None) => QUICK,
                     WaitOutcome::Failed(Some(wait)) | WaitOutcome::Held(wait) => {
-                        let Wait::Timed { seconds, .. } = wait else {
+                        let Wait::Timed { remaining, .. } = wait else {
                             self.barred.insert(place.clone());
                             continue;
                         };
-                        Duration::from_secs(*seconds)
+                        *remaining
                     }
                 },
             };

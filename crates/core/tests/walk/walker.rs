@@ -62,7 +62,8 @@ struct Daily;
 
 impl CalendarSchedule for Daily {
     fn next(&self, after: Timestamp) -> Option<Timestamp> {
-        let day = after.plus(86_400).minus(60).as_secs() / 86_400;
+        let day =
+            after.plus(Duration::from_hours(24)).minus(Duration::from_mins(1)).as_secs() / 86_400;
         Some(Timestamp::from_secs(day * 86_400 + 60)).filter(|next| *next > after)
     }
 }
@@ -165,7 +166,7 @@ impl Walker {
     fn now(&self) -> CurrentTime {
         CurrentTime {
             at: MonotonicTime::from_millis(self.at),
-            wall: self.wall.plus(self.at / 1_000),
+            wall: self.wall.plus(Duration::from_secs(self.at / 1_000)),
         }
     }
 
@@ -346,15 +347,15 @@ impl Walker {
             6 | 7 => self.provider(),
             8 => {
                 // During a suspend, the monotonic clock stops.
-                self.wall = self.wall.plus(self.random.below(12 * 3_600));
+                self.wall = self.wall.plus(Duration::from_secs(self.random.below(12 * 3_600)));
                 self.on(DaemonEvent::Noticed(RoundTrigger::Resumed));
             }
             9 => {
                 let years = 10 * 365 * 86_400;
                 self.wall = if self.random.chance(1, 2) {
-                    self.wall.plus(self.random.below(years))
+                    self.wall.plus(Duration::from_secs(self.random.below(years)))
                 } else {
-                    self.wall.minus(self.random.below(years))
+                    self.wall.minus(Duration::from_secs(self.random.below(years)))
                 };
                 self.on(DaemonEvent::Noticed(RoundTrigger::ClockSet));
             }

@@ -144,8 +144,9 @@ impl World {
     /// Chooses random policies for these records.
     pub(crate) fn wish(&mut self, wants: &[ScheduledRecord], random: &mut Random) {
         for scheduled in wants {
-            let hour = 3_600;
-            let grace = [0, hour / 6, hour][usize::try_from(random.below(3)).expect("small")];
+            let hour = Duration::from_hours(1);
+            let grace =
+                [Duration::ZERO, hour / 6, hour][usize::try_from(random.below(3)).expect("small")];
             let refresh_after = [None, Some(hour), Some(7 * 24 * hour)]
                 [usize::try_from(random.below(3)).expect("small")];
             let on_no_address =
@@ -168,7 +169,10 @@ impl World {
     pub(crate) fn age(&self, scheduled: &ScheduledRecord, wall: Timestamp) -> Option<(u64, u64)> {
         let after = self.conditions.get(&scheduled.place)?.refresh_after?;
         let held = self.held.get(&scheduled.place).filter(|held| held.published.is_some())?;
-        Some((held.written.map_or(u64::MAX, |written| wall.since(written)), after))
+        Some((
+            held.written.map_or(u64::MAX, |written| wall.since(written).as_secs()),
+            after.as_secs(),
+        ))
     }
 
     /// Another client changes the record at its provider.
@@ -328,7 +332,7 @@ impl World {
                 CleanupPolicy::Delete => {
                     held.looks += 1;
                     match self.memory.note_absence(&scheduled.place, wall, conditions.grace) {
-                        0 => Ok(Some(Vec::new())),
+                        Duration::ZERO => Ok(Some(Vec::new())),
                         _ => Err(without),
                     }
                 }
@@ -411,7 +415,7 @@ impl Held {
                 "the record may only be deleted if its policy allows it"
             );
             assert!(
-                conditions.grace == 0 || self.looks >= 3,
+                conditions.grace.is_zero() || self.looks >= 3,
                 "deleted after only {} rounds without an address",
                 self.looks
             );
@@ -428,16 +432,20 @@ pub(crate) const REFUSAL_WAIT: u64 = 300;
 
 /// A wait of this length. It gets its end from [`start_waits`].
 pub(crate) fn timed_wait(seconds: u64, reason: WaitReason) -> WaitOutcome {
-    WaitOutcome::Failed(Some(Wait::Timed { until: Timestamp::EPOCH, seconds, reason }))
+    WaitOutcome::Failed(Some(Wait::Timed {
+        until: Timestamp::EPOCH,
+        remaining: Duration::from_secs(seconds),
+        reason,
+    }))
 }
 
 /// Lets the waits of these results start now, as the daemon does when it receives them.
 pub(crate) fn start_waits(endings: &mut [(usize, AttemptOutcome)], wall: Timestamp) {
     for (_, ending) in endings {
         if let AttemptOutcome::Refused(wait) | AttemptOutcome::Failed(_, wait) = ending
-            && let WaitOutcome::Failed(Some(Wait::Timed { until, seconds, .. })) = wait
+            && let WaitOutcome::Failed(Some(Wait::Timed { until, remaining, .. })) = wait
         {
-            *until = wall.plus(*seconds);
+            *until = wall.plus(*remaining);
         }
     }
 }

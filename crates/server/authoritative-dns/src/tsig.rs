@@ -15,6 +15,7 @@ use dynflare_core::Timestamp;
 use dynflare_core::name::DomainName;
 use dynflare_record_data::TsigAlgorithm;
 use ring::hmac;
+use std::time::Duration;
 use std::time::SystemTime;
 
 /// The permitted difference between the clocks, in seconds (§10).
@@ -221,7 +222,7 @@ pub(crate) fn check<'k>(
     }
     signer.key = Some(key.clone());
     signer.fields.mac.clone_from(&fields.mac);
-    if now.distance(fields.time) > u64::from(fields.fudge) {
+    if now.distance(fields.time) > Duration::from_secs(fields.fudge.into()) {
         // The answer has the time of the request, and that of the server as its other data
         // (§5.2.3).
         signer.fields.other = now.as_secs().to_be_bytes()[2..].to_vec();

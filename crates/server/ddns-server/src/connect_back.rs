@@ -67,7 +67,8 @@ impl ConnectBackHandler {
             .ok_or_else(|| refuse("the request is not signed with the key of this server"))?;
         if now.distance(request.time) > WINDOW {
             return Err(refuse(&format!(
-                "the clocks of client and server differ by more than {WINDOW} s"
+                "the clocks of client and server differ by more than {} s",
+                WINDOW.as_secs()
             )));
         }
         // Behind a proxy that is not declared, the sender would be a machine in the server's own
@@ -149,8 +150,8 @@ mod tests {
         let others = [
             (String::new(), CLIENT, "not signed"),
             (query(&other, CLIENT, NOW), CLIENT, "not signed"),
-            (query(&handler, CLIENT, NOW.minus(WINDOW + 1)), CLIENT, "clocks"),
-            (query(&handler, CLIENT, NOW.plus(WINDOW + 1)), CLIENT, "clocks"),
+            (query(&handler, CLIENT, NOW.minus(WINDOW + Duration::from_secs(1))), CLIENT, "clocks"),
+            (query(&handler, CLIENT, NOW.plus(WINDOW + Duration::from_secs(1))), CLIENT, "clocks"),
             (query(&handler, "203.0.113.8", NOW), CLIENT, "only connects to the sender"),
         ];
         for (query, client, reason) in own_network.into_iter().chain(others) {

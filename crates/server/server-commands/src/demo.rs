@@ -43,6 +43,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 
@@ -194,7 +195,7 @@ impl DemoEnvironment {
             // allow.
             limits: SafetyLimits {
                 allow: demo_networks().to_vec(),
-                flap_window: 0,
+                flap_window: Duration::ZERO,
                 changes_per_hour: usize::MAX,
                 ..SafetyLimits::default()
             },

@@ -14,6 +14,7 @@ use itertools::Itertools as _;
 use std::collections::{BTreeSet, HashMap};
 use std::fmt::Display;
 use std::hash::Hash;
+use std::time::Duration;
 
 /// Why a task cannot act on a hostname that discovery has found.
 const REQUESTED_BY_APP: &str = "this hostname comes from a discovered app";
@@ -142,7 +143,8 @@ impl<'s> ConfigEntries<'s> {
             return false;
         }
 
-        let requests = round_setup::read_saved_state(self.settings).saved_state.apps.requests(0);
+        let requests =
+            round_setup::read_saved_state(self.settings).saved_state.apps.requests(Duration::ZERO);
         requests.keys().any(|requested| requested.as_str() == name)
     }
 }

@@ -106,7 +106,7 @@ pub(crate) fn ttl_for_new_entry(info: &ProviderInfo) -> Option<u32> {
 pub fn describe_long_ttl(name: &str, ttl: u32) -> String {
     format!(
         "after a change, visitors of {name} may get the old IP address for up to {}",
-        format_rounded_duration(ttl.into())
+        format_rounded_duration(Duration::from_secs(ttl.into()))
     )
 }
 

@@ -10,10 +10,10 @@ use dynflare_net::text::quantity::{parse_duration, show_duration};
 use itertools::Itertools as _;
 use std::time::Duration;
 
-/// The shortest interval that Dynflare accepts, in seconds.
-const MIN_INTERVAL: u64 = 10;
+/// The shortest interval that Dynflare accepts.
+const MIN_INTERVAL: Duration = Duration::from_secs(10);
 /// The longest interval: a week.
-const MAX_INTERVAL: u64 = 7 * 24 * 60 * 60;
+const MAX_INTERVAL: Duration = Duration::from_hours(7 * 24);
 
 /// Parses a number of seconds: `300`, `300.0`, `5m`, `1h30m`, `2 minutes`, `500ms` (rounded up). A
 /// number without a unit that is too large for the type becomes the largest one.
@@ -73,7 +73,7 @@ impl ImportDraft {
                 );
             }
             Some(seconds) => {
-                let fitting = seconds.clamp(MIN_INTERVAL, MAX_INTERVAL);
+                let fitting = seconds.clamp(MIN_INTERVAL.as_secs(), MAX_INTERVAL.as_secs());
                 let text = format_duration(fitting);
                 if fitting != seconds {
                     let reason = format!(

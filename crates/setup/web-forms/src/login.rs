@@ -27,6 +27,7 @@ use std::hash::{BuildHasher, RandomState};
 use std::net::{IpAddr, Ipv6Addr};
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::time::Instant;
 
 /// The key in the query of the login after a form was sent without a session.
@@ -198,7 +199,7 @@ impl PageLogin {
         let problem = match refusal {
             LoginRefusal::Wrong | LoginRefusal::WrongAgain => "the password is wrong".to_owned(),
             LoginRefusal::Locked(remaining) => {
-                let wait = format_rounded_duration(remaining.as_secs() + 1);
+                let wait = format_rounded_duration(remaining + Duration::from_secs(1));
                 format!("too many wrong passwords; try again in {wait}, or set a new password")
             }
             LoginRefusal::Busy => "too many logins at once; try again".to_owned(),

@@ -15,11 +15,10 @@ use hyper::header::HeaderValue;
 use ring::digest::{SHA256, digest};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 /// The cookie that the login page sets. Browsers omit it from the forms of other sites.
 const LOGIN_PAGE_COOKIE: &str = "dynflare-login=1";
-
-const DAY: u64 = 24 * 3600;
 
 /// The maximum number of sessions. A further one ends the oldest.
 const MAX_SESSIONS: usize = 32;
@@ -32,17 +31,23 @@ pub(super) struct SessionKind {
     cookie: &'static str,
     /// The file in the state directory.
     file: &'static str,
-    /// How long it lasts, in seconds.
-    lifetime: u64,
+    /// How long it lasts.
+    lifetime: Duration,
 }
 
 /// The browser is logged in.
-pub(super) const SESSION: SessionKind =
-    SessionKind { cookie: "dynflare-session", file: "sessions.json", lifetime: 7 * DAY };
+pub(super) const SESSION: SessionKind = SessionKind {
+    cookie: "dynflare-session",
+    file: "sessions.json",
+    lifetime: Duration::from_hours(7 * 24),
+};
 
 /// The browser has logged in before.
-pub(super) const KNOWN_BROWSER: SessionKind =
-    SessionKind { cookie: "dynflare-browser", file: "browsers.json", lifetime: 365 * DAY };
+pub(super) const KNOWN_BROWSER: SessionKind = SessionKind {
+    cookie: "dynflare-browser",
+    file: "browsers.json",
+    lifetime: Duration::from_hours(365 * 24),
+};
 
 /// The browsers that have a cookie of one kind.
 #[derive(Debug)]
@@ -203,9 +208,10 @@ impl BrowserSessions {
         let port = header_values(request.headers, "host")
             .find_map(|host| host.rsplit_once(':')?.1.parse::<u16>().ok());
         let port = port.map_or_default(|port| format!("-{port}"));
+        let max_age = lifetime.as_secs();
         let secure = if is_encrypted(request) { "; Secure" } else { "" };
         let text = format!(
-            "{name}{port}={}; Max-Age={lifetime}; HttpOnly; SameSite=Lax{secure}",
+            "{name}{port}={}; Max-Age={max_age}; HttpOnly; SameSite=Lax{secure}",
             cookie.expose()
         );
         HeaderValue::from_str(&text).expect("invariant: the cookie is ASCII")
@@ -268,9 +274,14 @@ mod tests {
         )]);
         let request = request(&headers);
         assert!(
-            sessions.form_token(&request, &password, Timestamp::from_secs(7 * DAY - 1)).is_some()
+            sessions
+                .form_token(&request, &password, Timestamp::from_secs(7 * 86_400 - 1))
+                .is_some()
         );
-        assert_eq!(sessions.form_token(&request, &password, Timestamp::from_secs(7 * DAY)), None);
+        assert_eq!(
+            sessions.form_token(&request, &password, Timestamp::from_secs(7 * 86_400)),
+            None
+        );
         assert_eq!(sessions.form_token(&request, &Secret::new("two"), Timestamp::EPOCH), None);
         sessions.end(&request, &password);
         assert_eq!(sessions.form_token(&request, &password, Timestamp::EPOCH), None);

@@ -70,7 +70,7 @@ pub(crate) fn ended(managed: &ManagedRecord, word: &str) -> RecordEvent {
         "refused" => RecordOutcome::Refused(PlanRefusal::NoneOurs(vec![])),
         "guarded" => RecordOutcome::Guarded(match wait {
             None => safety::SafetyRefusal::Deletions { count: 2, limit: 1 },
-            Some(wait) => safety::SafetyRefusal::Rate { limit: 10, wait: wait.as_secs() },
+            Some(wait) => safety::SafetyRefusal::Rate { limit: 10, wait },
         }),
         _ => {
             let class = FaultClass::ALL.into_iter().find(|class| class.as_str() == word);

@@ -10,6 +10,7 @@ use dynflare_core::saved_state::SavedState;
 use dynflare_engine::confirm::Confirmer;
 use dynflare_provider::push::PushFamilyScope;
 use std::net::IpAddr;
+use std::time::Duration;
 
 const HOUR: u64 = 3_600;
 
@@ -67,7 +68,7 @@ async fn update(
 /// A round two hours after the first one, in which both addresses are new.
 fn change(saved: SavedState) -> Play {
     let (v4, v6) = (Says::Address(NEXT_IPV4), Says::Address(NEXT_IPV6));
-    Play { v4, v6, ..play(saved, NOW.plus(2 * HOUR)) }
+    Play { v4, v6, ..play(saved, NOW.plus(Duration::from_hours(2))) }
 }
 
 #[dynflare_testkit::test(start_paused)]
@@ -101,7 +102,9 @@ async fn dns_only_overrules_a_saved_a_record_that_was_not_sent_recently() {
         let adapter = provider(true);
         let saved = round(&adapter, &home(), SavedState::default(), NOW).await.saved_state;
 
-        let (request, _) = update(&adapter, &only_ipv6(), play(saved, NOW.plus(age)), in_dns).await;
+        let (request, _) =
+            update(&adapter, &only_ipv6(), play(saved, NOW.plus(Duration::from_secs(age))), in_dns)
+                .await;
         assert_eq!(request, format!("AAAA={OWN_IPV6}+{expected}"), "{age}, {in_dns:?}");
     }
 }
@@ -147,7 +150,8 @@ async fn without_a_saved_address_only_the_aaaa_record_of_a_parked_domain_is_left
         let adapter = provider(true);
         let saved = round(&adapter, &keys, SavedState::default(), NOW).await.saved_state;
         let own = Some(&[OWN_IPV4, OWN_IPV6][..]);
-        let (_, confirmed) = update(&adapter, &keys, play(saved, NOW.plus(HOUR)), own).await;
+        let (_, confirmed) =
+            update(&adapter, &keys, play(saved, NOW.plus(Duration::from_hours(1))), own).await;
 
         // The caller of a round saves what DNS has shown.
         let mut saved = confirmed.saved_state;

@@ -45,13 +45,13 @@ thread_local! {
 /// The system time.
 pub(super) fn now() -> Timestamp {
     let (start, time) = CLOCK.get();
-    time.plus(start.elapsed().as_secs())
+    time.plus(start.elapsed())
 }
 
 /// Advances only the system time.
 pub(super) fn skip_time(duration: Duration) {
     let (start, time) = CLOCK.get();
-    CLOCK.set((start, time.plus(duration.as_secs())));
+    CLOCK.set((start, time.plus(duration)));
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

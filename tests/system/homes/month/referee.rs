@@ -12,9 +12,10 @@ use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::status::DaemonStatus;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
+use std::time::Duration;
 
-/// The defaults of `flap_window` in seconds, and of `max_changes_per_hour`.
-const FLAP_WINDOW: u64 = 15 * 60;
+/// The defaults of `flap_window`, and of `max_changes_per_hour`.
+const FLAP_WINDOW: Duration = Duration::from_mins(15);
 const CHANGES_PER_HOUR: usize = 10;
 
 /// How many minutes may pass without a check: the interval with its jitter.
@@ -118,7 +119,11 @@ impl RecordFacts {
             was_replaced(&last.after, last.at, earlier)
                 && was_replaced(address, now(), &replacements)
         });
-        let is_too_often = self.writes.iter().filter(|write| now().since(write.at) < 3600).count()
+        let is_too_often = self
+            .writes
+            .iter()
+            .filter(|write| now().since(write.at) < Duration::from_hours(1))
+            .count()
             >= CHANGES_PER_HOUR;
         (alternates && address != self.in_dns.address) || is_too_often
     }
@@ -194,7 +199,7 @@ impl Referee {
             (facts.expected, facts.in_dns.address) = (record.option, String::new());
         }
 
-        facts.writes.retain(|write| now().since(write.at) < 2 * 3600);
+        facts.writes.retain(|write| now().since(write.at) < Duration::from_hours(2));
         facts.writes.push(Write {
             at: now(),
             before: facts.in_dns.address.clone(),

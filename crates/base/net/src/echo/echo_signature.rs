@@ -13,12 +13,13 @@ use dynflare_core::fault::{Fault, FaultClass};
 use ring::hmac;
 use ring::signature::{ED25519, Ed25519KeyPair, KeyPair, UnparsedPublicKey};
 use std::net::IpAddr;
+use std::time::Duration;
 
 /// The first line of every signed text, so that a signature is not valid for any other purpose.
 const LABEL: &str = "dynflare echo 1";
 
-/// The maximum difference between the clocks of server and client, in seconds.
-pub const WINDOW: u64 = 300;
+/// The maximum difference between the clocks of server and client.
+pub const WINDOW: Duration = Duration::from_mins(5);
 
 /// The prefix of a shared secret.
 const HMAC_PREFIX: &str = "hmac-sha256:";

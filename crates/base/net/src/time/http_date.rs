@@ -62,7 +62,7 @@ mod tests {
             "Sunday, 06-Nov-94 08:49:37 GMT",
             "Sun Nov  6 08:49:37 1994",
         ] {
-            assert_eq!(wait(text, EXAMPLE.minus(300)), Some(300), "{text}");
+            assert_eq!(wait(text, EXAMPLE.minus(Duration::from_mins(5))), Some(300), "{text}");
         }
         assert_eq!(
             wait("Thu, 29 Feb 2024 00:00:00 GMT", Timestamp::from_secs(1_709_164_799)),
@@ -73,8 +73,14 @@ mod tests {
     #[test]
     fn retry_after_is_a_number_of_seconds_or_a_date() {
         assert_eq!(wait("37", Timestamp::EPOCH), Some(37));
-        assert_eq!(wait("Sun, 06 Nov 1994 08:49:37 GMT", EXAMPLE.minus(300)), Some(300));
-        assert_eq!(wait("Sun, 06 Nov 1994 08:49:37 GMT", EXAMPLE.plus(1)), Some(0));
+        assert_eq!(
+            wait("Sun, 06 Nov 1994 08:49:37 GMT", EXAMPLE.minus(Duration::from_mins(5))),
+            Some(300)
+        );
+        assert_eq!(
+            wait("Sun, 06 Nov 1994 08:49:37 GMT", EXAMPLE.plus(Duration::from_secs(1))),
+            Some(0)
+        );
         assert_eq!(wait("99999999999999999999999", Timestamp::EPOCH), Some(u64::from(u32::MAX)));
     }
 

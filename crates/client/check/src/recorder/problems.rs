@@ -146,7 +146,7 @@ impl Recorder {
         let has_lasted = match attempt {
             AttemptOutcome::LeftOver => {
                 tracker.status.condition() == RecordCondition::Outdated
-                    && age.seconds >= tracker.grace
+                    && age.duration >= tracker.grace
             }
             failure => self.scheduler.is_worth_alarm(failure, age),
         };

@@ -21,6 +21,7 @@ use dynflare_report::history_event::{HistoryEventDetails, ProblemEnd};
 use dynflare_report::status::{FailureImpact, RecordCondition};
 use itertools::Itertools as _;
 use std::path::Path;
+use std::time::Duration;
 use strum::VariantArray as _;
 
 /// An installation with one record, whose runs share their state.
@@ -47,7 +48,7 @@ impl Runs {
     }
 
     fn evaluate(&mut self, events: &[RecordEvent]) -> SingleRunOutcome {
-        self.now = self.now.plus(3600);
+        self.now = self.now.plus(Duration::from_hours(1));
         let setup = RoundSetup::new(&self.settings, &RequestBudgets::new());
         let cleaner = Cleaner::default();
         let mut round = RoundOutcome {
@@ -113,7 +114,9 @@ fn results_for(condition: RecordCondition, state: &SavedState) -> Vec<RecordEven
             without_address(RecordOutcome::Pending(Steps::Records(Vec::new()), effect))
         }
         RecordCondition::AddressGone => left_over(GraceState::NotYet),
-        RecordCondition::EndsSoon => without_address(RecordOutcome::Grace(Family::V4, 600)),
+        RecordCondition::EndsSoon => {
+            without_address(RecordOutcome::Grace(Family::V4, Duration::from_mins(10)))
+        }
         RecordCondition::AwaitsDns => just_after_update(state, &answers(&["198.51.100.4"])),
         RecordCondition::UpToDate => unchanged(),
         RecordCondition::LeftAlone => {

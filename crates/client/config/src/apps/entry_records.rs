@@ -13,6 +13,7 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
 use dynflare_core::saved_state::SavedState;
 use std::sync::Arc;
+use std::time::Duration;
 
 impl DiscoveryDomain {
     /// One of the examples. They only differ in their type.
@@ -121,7 +122,7 @@ fn schedule_removal(record: &mut RecordSettings, reason: AppRemoval) {
     record.removal = Some(reason);
     record.source = None;
     record.policy.on_no_address = CleanupPolicy::Delete;
-    record.policy.grace = 0;
+    record.policy.grace = Duration::ZERO;
 }
 
 /// Whether Dynflare has created a value of this record, or has tried to. A value that it has only

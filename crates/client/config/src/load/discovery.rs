@@ -20,6 +20,7 @@ use dynflare_core::desired::{OwnerMark, TakeoverPolicy};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 use dynflare_core::record::notation::split_options;
+use dynflare_core::whole_seconds;
 use dynflare_net::text::suggest::quoted_list;
 use dynflare_provider::registry::{AdapterKind, ProviderInfo};
 use itertools::Itertools;
@@ -100,7 +101,7 @@ impl ConfigReader<'_> {
 
         let names = examples.iter().filter_map(RecordSettings::example_domain).unique();
         let platforms = values.platforms(&names.collect_vec(), self.environment);
-        let grace = values.grace.value.as_secs();
+        let grace = whole_seconds(values.grace.value);
         Some((
             DiscoverySettings {
                 platforms,

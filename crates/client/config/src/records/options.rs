@@ -13,6 +13,7 @@ use dynflare_core::desired::{
 };
 use dynflare_core::quorum::uplink::UplinkSelection;
 use dynflare_core::record::{RecordAttributes, RecordType, RrSetKey};
+use dynflare_core::whole_seconds;
 use dynflare_net::text::encoding::from_form;
 use dynflare_net::text::quantity::parse_duration;
 use dynflare_net::text::suggest;
@@ -177,7 +178,7 @@ const MAX_TTL: u32 = 0x7fff_ffff;
 pub(crate) struct RecordOptions {
     pub(crate) on_no_address: Option<CleanupPolicy>,
     pub(crate) on_stop: Option<CleanupPolicy>,
-    pub(crate) refresh_after: Option<u64>,
+    pub(crate) refresh_after: Option<Duration>,
     pub(crate) attributes: RecordAttributes,
     pub(crate) confirm: Option<bool>,
     content: Vec<(ContentTemplate, ConfigLocation)>,
@@ -461,9 +462,9 @@ fn parse_selection(
 const REFRESH_INTERVALS: RangeInclusive<Duration> =
     Duration::from_hours(1)..=Duration::from_hours(365 * 24);
 
-/// Parses the number of seconds after which values are written again.
-pub(crate) fn parse_refresh_interval(value: &LocatedValue) -> Result<u64, Diagnostic> {
-    value.duration(REFRESH_INTERVALS).map(|interval| interval.as_secs())
+/// Parses the time after which values are written again.
+pub(crate) fn parse_refresh_interval(value: &LocatedValue) -> Result<Duration, Diagnostic> {
+    value.duration(REFRESH_INTERVALS).map(whole_seconds)
 }
 
 /// The hint for an option that is meant to choose the address families. `set` only changes files.

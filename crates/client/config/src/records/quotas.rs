@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 const HOURS_PER_DAY: usize = 24;
-const SECONDS_PER_DAY: u64 = 86_400;
+const DAY: Duration = Duration::from_hours(24);
 
 /// The generated cron line runs every five minutes.
 const CRON_RUNS_PER_DAY: usize = 288;
@@ -125,7 +125,7 @@ impl QuotaUsage {
 
     /// The note if a daemon that reads the records at this interval would exceed the quota.
     pub(crate) fn daemon_note(&self, interval: Duration) -> Option<Diagnostic> {
-        let audits = usize::try_from(SECONDS_PER_DAY / interval.as_secs()).ok()?;
+        let audits = usize::try_from(DAY.as_secs() / interval.as_secs()).ok()?;
         let message =
             self.describe_excess("running Dynflare as a service", self.daemon_requests(audits))?;
         let hint = match self.shortest_audit_hours() {

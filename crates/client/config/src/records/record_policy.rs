@@ -10,6 +10,7 @@ use crate::records::options::parse_refresh_interval;
 use crate::records::record::RecordSettings;
 use crate::values::diagnostic::{ConfigNotice, Diagnostic};
 use dynflare_core::desired::record_policy::{CleanupPolicy, RecordPolicy};
+use dynflare_core::whole_seconds;
 use dynflare_provider::update_url;
 use dynflare_source::Source;
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,8 +23,8 @@ pub(crate) fn apply_to_records(
 ) {
     let mut of_accounts = BTreeMap::new();
     for (name, table) in &reader.layers.providers {
-        if let Some(seconds) = reader.read(table, "refresh_after", parse_refresh_interval) {
-            of_accounts.insert(name, seconds);
+        if let Some(interval) = reader.read(table, "refresh_after", parse_refresh_interval) {
+            of_accounts.insert(name, interval);
         }
     }
 
@@ -31,7 +32,7 @@ pub(crate) fn apply_to_records(
         let account_default = of_accounts.get(&record.account).copied();
         record.policy = RecordPolicy {
             on_no_address: record.options.on_no_address.unwrap_or(general.on_no_address.value),
-            grace: general.no_address_grace.value.as_secs(),
+            grace: whole_seconds(general.no_address_grace.value),
             on_stop: record.options.on_stop.unwrap_or(general.on_stop.value),
             refresh_after: record.options.refresh_after.or(account_default),
         };

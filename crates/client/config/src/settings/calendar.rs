@@ -21,7 +21,7 @@ const SLOW_ROUND: Duration = Duration::from_secs(120);
 /// The gaps of a cron expression are compared for a year, or for this number of times: every minute
 /// of a week.
 const MAX_COMPARED_TIMES: usize = 7 * 24 * 60 + 1;
-const YEAR: u64 = 366 * 86_400;
+const YEAR: Duration = Duration::from_hours(366 * 24);
 
 /// The configured schedule of regular rounds.
 #[derive(Clone, Debug)]
@@ -53,7 +53,7 @@ impl Schedule {
                 let times = successors(schedule.next(now), |time| schedule.next(*time))
                     .take(MAX_COMPARED_TIMES);
                 let pairs = times.tuple_windows().take_while(|(time, _)| *time < now.plus(YEAR));
-                Duration::from_secs(pairs.map(|(time, next)| next.since(time)).max()?) + LATE
+                pairs.map(|(time, next)| next.since(time)).max()? + LATE
             }
             Self::EventsOnly => return None,
         };

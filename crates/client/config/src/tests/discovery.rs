@@ -127,7 +127,7 @@ fn the_record_of_an_ended_app_is_deleted_unless_deletions_are_forbidden() {
     let (deleted, _) = records(&mut load(DOCKER, &[]).expect("valid"), "web.example.org", ended());
     assert!(deleted.iter().all(RecordSettings::has_ended) && !deleted.is_empty());
     assert_eq!(
-        (deleted[0].policy.on_no_address, deleted[0].policy.grace),
+        (deleted[0].policy.on_no_address, deleted[0].policy.grace.as_secs()),
         (CleanupPolicy::Delete, 0)
     );
     let mut settings = load(&format!("max_deletions = 0\n{DOCKER}"), &[]).expect("valid");
@@ -233,7 +233,7 @@ fn reports_what_is_missing_or_wrong() {
 
 #[test]
 fn only_names_that_apps_can_request_are_remembered() {
-    let (platform, grace) = ("docker http://127.0.0.1:2375", 600);
+    let (platform, grace) = ("docker http://127.0.0.1:2375", Duration::from_mins(10));
     let list = |names: &[&str]| {
         let requested = |text: &&str| RequestedName {
             name: name(text),

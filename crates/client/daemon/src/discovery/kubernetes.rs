@@ -32,11 +32,11 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 /// The number of objects in one page of a list.
 const PAGE_SIZE: usize = 500;
 
-/// After how many seconds the server ends a stream of changes. If it does not, the connection is
+/// The time after which the server ends a stream of changes. If it does not, the connection is
 /// dead. Until then, a deleted object that exists again may count as missing, so this must be short
 /// compared to a grace period.
-const STREAM_SECONDS: u64 = 30;
-const STREAM_TIMEOUT: Duration = Duration::from_secs(STREAM_SECONDS + 10);
+const STREAM_TIME: Duration = Duration::from_secs(30);
+const STREAM_TIMEOUT: Duration = STREAM_TIME.saturating_add(Duration::from_secs(10));
 
 /// The shortest time between two requests for the same list or its changes.
 const SHORTEST_INTERVAL: Duration = Duration::from_secs(1);
@@ -215,8 +215,9 @@ impl KindFollower {
         loop {
             let began = Instant::now();
             let query = format!(
-                "{path}?watch=true&allowWatchBookmarks=true&timeoutSeconds={STREAM_SECONDS}\
-                 &resourceVersion={version}"
+                "{path}?watch=true&allowWatchBookmarks=true&timeoutSeconds={}\
+                 &resourceVersion={version}",
+                STREAM_TIME.as_secs()
             );
             let mut changes = self.server.watch(&query).await?;
             let stream = async {

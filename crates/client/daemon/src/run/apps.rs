@@ -136,6 +136,7 @@ mod tests {
     use dynflare_core::plan::PlanEffect;
     use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
     use std::path::Path;
+    use std::time::Duration;
 
     const CONFIG: &str =
         "version = 1\n[discovery]\ndomains = [\"example.org\"]\ndocker = \"http://192.0.2.1\"\n";
@@ -174,7 +175,7 @@ mod tests {
             Timestamp::EPOCH,
         );
         note(&mut state, &[], 1..30);
-        let requests = |state: &SavedState| state.apps.requests(600);
+        let requests = |state: &SavedState| state.apps.requests(Duration::from_mins(10));
         assert_eq!(
             requests(&state).values().next().map(|request| request.need),
             Some(AppNeed::Ended)
@@ -195,7 +196,7 @@ mod tests {
               "absence": { "seen": 900, "lasted": 600 } }
         ] }"#;
         let state: SavedState = serde_json::from_str(saved).expect("a state");
-        let requests = state.apps.requests(600).into_values();
+        let requests = state.apps.requests(Duration::from_mins(10)).into_values();
         let found: Vec<_> = requests.map(|request| (request.need, request.options.len())).collect();
         assert_eq!(found, [(AppNeed::Running, 1), (AppNeed::Ended, 0)]);
     }
@@ -213,12 +214,12 @@ mod tests {
         state.note_change(&record, &effect, Timestamp::from_secs(900));
 
         // A platform answers while the round is still busy with other records.
-        state.forget_ended_apps(600);
-        assert_eq!(state.apps.requests(600).len(), 1);
+        state.forget_ended_apps(Duration::from_mins(10));
+        assert_eq!(state.apps.requests(Duration::from_mins(10)).len(), 1);
 
         assert_eq!(state.take_unreported_changes(&record).len(), 1);
-        state.forget_ended_apps(600);
-        assert_eq!(state.apps.requests(600).len(), 0);
+        state.forget_ended_apps(Duration::from_mins(10));
+        assert_eq!(state.apps.requests(Duration::from_mins(10)).len(), 0);
     }
 
     fn address_record(name: &str) -> AccountRrSetKey {

@@ -9,9 +9,10 @@ use dynflare_report::credential_text::{
 };
 use dynflare_report::event::LogEvent;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
+use std::time::Duration;
 
-/// The time between two questions about a credential that has a problem, in seconds.
-const INTERVAL: u64 = 86_400;
+/// The time between two questions about a credential that has a problem.
+const INTERVAL: Duration = Duration::from_hours(24);
 
 impl Daemon {
     /// Asks about the credential of a record that is up to date: once, and daily while it expires

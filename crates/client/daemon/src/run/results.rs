@@ -78,7 +78,7 @@ impl Daemon {
         for (record, mut log_event) in std::mem::take(&mut self.unreported) {
             if let LogEvent::Record(event) | LogEvent::RepeatedProblem(event) = &mut log_event {
                 let next = self.recorder.next_try(record, now);
-                event.retry.next_try = next.map(|at| at.since(now.wall).max(1));
+                event.retry.next_try = next.map(|at| at.since(now.wall).as_secs().max(1));
             }
             log_events.push(log_event);
         }

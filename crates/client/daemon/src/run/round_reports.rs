@@ -4,7 +4,6 @@
 use crate::dependencies::RoundEvent;
 use crate::run::Daemon;
 use crate::trigger::TriggerKind;
-use std::time::Duration;
 use tokio::time::Instant;
 
 impl Daemon {
@@ -53,7 +52,7 @@ impl Daemon {
         }
 
         let now = self.clock.now();
-        Some(self.clock.instant_of(now.at + Duration::from_secs(at.since(now.wall))))
+        Some(self.clock.instant_of(now.at + at.since(now.wall)))
     }
 
     /// Whether each platform has answered or failed.

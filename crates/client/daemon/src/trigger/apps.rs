@@ -61,7 +61,7 @@ impl TriggerWatchers {
     /// Watches the configured platforms, and no others. Unchanged watchers continue.
     pub(super) fn watch_apps(&mut self, settings: &Settings) {
         // The end of a grace period needs at least three reports.
-        let grace = Duration::from_secs(settings.app_grace());
+        let grace = settings.app_grace();
         let interval = (grace / 4).clamp(SHORTEST_INTERVAL, LONGEST_INTERVAL);
         let mut targets = BTreeMap::new();
         for platform in settings.platforms() {

@@ -4,6 +4,7 @@
 //! write-only provider shows nothing, but its requests have side effects and strict limits.
 
 use dynflare_core::name::DomainName;
+use std::time::Duration;
 
 /// What the kind of provider adds to an event.
 #[derive(Clone, Debug, strum::EnumIs)]
@@ -68,8 +69,8 @@ pub enum SideEffect {
 /// Why an update is not repeated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RepeatObstacle {
-    /// The user has forced a repeat within the last hour. Contains the seconds until the next one.
-    RecentlyForced(u64),
+    /// The user has forced a repeat within the last hour. Contains the time until the next one.
+    RecentlyForced(Duration),
     /// The state cannot be saved, so nothing would limit further repeats.
     UnsavedState,
 }

@@ -17,12 +17,14 @@ use dynflare_core::name::DomainName;
 use dynflare_core::plan::RefreshState;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::SavedState;
+use dynflare_core::whole_seconds;
 use dynflare_provider::Adapter;
 use dynflare_provider::credential_source::CredentialSource;
 use dynflare_provider::push::PushLimits;
 use sightings::DnsSightings;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Duration;
 use unsaved_failures::UnsavedFailures;
 
 /// What a round does with the required changes.
@@ -135,10 +137,10 @@ impl Round {
     /// Removes Dynflare's own waiting times, because the user wants the current address now. Those
     /// that a provider requires stay, and so does the time before a record is deleted.
     pub fn skip_waiting_times(&mut self) {
-        self.limits.flap_window = 0;
+        self.limits.flap_window = Duration::ZERO;
         self.limits.changes_per_hour = usize::MAX;
         for uplink in self.detection.uplinks.values_mut() {
-            uplink.hold_down = std::time::Duration::ZERO;
+            uplink.hold_down = Duration::ZERO;
         }
     }
 
@@ -160,8 +162,7 @@ impl Round {
     /// The policy of a record, with the refresh interval that the provider requires.
     pub(super) fn policy(&self, managed: &ManagedRecord) -> RecordPolicy {
         let by_provider = self.push_limits(managed).and_then(|limits| limits.refresh);
-        let refresh_after =
-            managed.policy.refresh_after.or(by_provider.map(|after| after.as_secs()));
+        let refresh_after = managed.policy.refresh_after.or(by_provider.map(whole_seconds));
         RecordPolicy { refresh_after, ..managed.policy }
     }
 

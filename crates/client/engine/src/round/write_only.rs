@@ -52,10 +52,11 @@ use dynflare_provider::push::PushAdapter;
 pub use gone_records::is_gone_without_witness;
 use pass::{PassInput, PushPass};
 use std::collections::BTreeSet;
+use std::time::Duration;
 
-/// How long DNS may show old values after an update, in seconds. It is generous, because a false
+/// How long DNS may show old values after an update. It is generous, because a false
 /// success or a lost record is worse than a repeat.
-const MAX_DNS_LAG: u64 = 60 * 60;
+const MAX_DNS_LAG: Duration = Duration::from_hours(1);
 
 /// Updates the records of one account.
 pub(super) async fn update<'a>(

@@ -13,8 +13,8 @@ use dynflare_net::files::atomic_file::{LOCK_FILE, open_lock};
 use std::path::Path;
 use std::time::{Duration, SystemTime};
 
-/// After how many seconds a run saves its state even if only times and counters have changed.
-const SAVE_INTERVAL: u64 = 60 * 60;
+/// The time after which a run saves its state even if only times and counters have changed.
+const SAVE_INTERVAL: Duration = Duration::from_hours(1);
 
 /// Whether a run that ends with the `current` state may leave the `saved` one in the file.
 pub(super) fn is_idle(saved: &SavedState, current: &SavedState, now: Timestamp) -> bool {

@@ -18,6 +18,7 @@ use dynflare_net::files::atomic_file::{MAX_TEMPORARY_AGE, write_and_sync};
 use std::assert_matches;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 use tempfile::TempDir;
 
 mod format;
@@ -677,6 +678,8 @@ fn corrections_that_version_0_2_has_stopped_continue() {
 
     let (_, entry) = state.entries().next().expect("one record");
     let last = entry.repeats.last.expect("three corrections");
-    let is_due = |hours: u64| entry.repeats.cause(true, last.plus(hours * 3600)).is_some();
+    let is_due = |hours: u64| {
+        entry.repeats.cause(true, last.plus(Duration::from_secs(hours * 3600))).is_some()
+    };
     assert_eq!([is_due(3), is_due(4)], [false, true]);
 }

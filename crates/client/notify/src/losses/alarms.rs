@@ -23,9 +23,10 @@ use dynflare_report::status::{
 };
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::time::Duration;
 
-/// For how many seconds a recovery is repeated. Unlike an alarm, it can stay true forever.
-const RECOVERY_LIFETIME: u64 = 24 * 60 * 60;
+/// For how long a recovery is repeated. Unlike an alarm, it can stay true forever.
+const RECOVERY_LIFETIME: Duration = Duration::from_hours(24);
 
 /// An alarm or a recovery that a target gets again.
 #[derive(Debug)]
@@ -192,7 +193,7 @@ impl MessageLosses {
                     let key = alarm.key();
 
                     // A newer alarm may wait behind this one.
-                    let newer = alarm.event.at.plus(1)..=now;
+                    let newer = alarm.event.at.plus(Duration::from_secs(1))..=now;
                     if alarms.get(&key).is_some_and(|known| newer.contains(&known.event.at)) {
                         continue;
                     }
@@ -212,7 +213,7 @@ impl MessageLosses {
     pub fn take_due_alarms(
         &mut self,
         status: &DaemonStatus,
-        reconnection_time: u64,
+        reconnection_time: Duration,
         is_configured: impl Fn(&str) -> bool,
     ) -> BTreeMap<String, Vec<DueAlarm>> {
         let now = status.at;
@@ -332,7 +333,11 @@ mod tests {
             losses.note_alarms(&log, now);
         };
         let take_due = |losses: &mut MessageLosses, now, names: &[&str]| -> Vec<HistoryEvent> {
-            let due = losses.take_due_alarms(&status_with_left_behind(now, names), 0, |_| true);
+            let due = losses.take_due_alarms(
+                &status_with_left_behind(now, names),
+                Duration::ZERO,
+                |_| true,
+            );
             due.into_values().flatten().map(|alarm| alarm.event).collect()
         };
 

@@ -13,11 +13,11 @@ use std::time::Duration;
 
 /// The time from one attempt to the next. An hourly run from cron must not miss its turn because
 /// the previous one was slow.
-const INTERVAL: u64 = 60 * 60 - 30;
+const INTERVAL: Duration = Duration::from_secs(60 * 60 - 30);
 
 /// When an alarm gets its second attempt during an outage. After a power cut, a server in the local
 /// network may need that long to start.
-const SECOND_ATTEMPT: u64 = 3 * 60;
+const SECOND_ATTEMPT: Duration = Duration::from_mins(3);
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct AlarmSchedule {
@@ -41,7 +41,7 @@ enum Outage {
 impl AlarmSchedule {
     /// In an hour, in addition to the wait that the target has asked for.
     pub(super) fn hourly(wait: Option<Duration>, now: Timestamp) -> Self {
-        let wait = wait.unwrap_or_default().min(MAX_DELAY).as_secs();
+        let wait = wait.unwrap_or_default().min(MAX_DELAY);
         Self { due: now.plus(wait + INTERVAL), outage: None }
     }
 
@@ -77,7 +77,7 @@ impl AlarmSchedule {
     /// Whether it is time for another attempt. `checked_at` is the end of the last check, or `None`
     /// while the result for the alarm's record is open.
     pub(super) fn is_due(self, checked_at: Option<Timestamp>, now: Timestamp) -> bool {
-        let was_clock_set_back = self.next_attempt() > now.plus(INTERVAL + MAX_DELAY.as_secs());
+        let was_clock_set_back = self.next_attempt() > now.plus(INTERVAL + MAX_DELAY);
         let is_confirmed = checked_at.is_some_and(|at| (self.next_attempt()..=now).contains(&at));
 
         is_confirmed || self.deadline() <= now || was_clock_set_back
@@ -116,7 +116,10 @@ mod tests {
         assert!(!schedule.is_due(None, Timestamp::from_secs(600)));
         assert!(schedule.is_due(Some(Timestamp::from_secs(560)), Timestamp::from_secs(560)));
         assert!(
-            schedule.is_due(Some(Timestamp::from_secs(530)), Timestamp::from_secs(560 + INTERVAL)),
+            schedule.is_due(
+                Some(Timestamp::from_secs(530)),
+                Timestamp::from_secs(560 + INTERVAL.as_secs())
+            ),
             "no further check has come"
         );
 
@@ -131,6 +134,6 @@ mod tests {
         schedule.note_online(Timestamp::from_secs(100));
 
         assert!(!schedule.is_due(Some(Timestamp::from_secs(200)), Timestamp::from_secs(200)));
-        assert!(schedule.is_due(Some(Timestamp::from_secs(200)), Timestamp::from_secs(INTERVAL)));
+        assert!(schedule.is_due(Some(Timestamp::from_secs(200)), Timestamp::EPOCH.plus(INTERVAL)));
     }
 }

@@ -46,7 +46,8 @@ fn a_refusal_is_a_warning_until_a_message_arrives() {
     assert_eq!(fs::read_dir(&folder).expect("the folder").count(), 0);
 
     assert!(lose(&mut reopened(&folder), &refused("no s3cret-s3cret"), THEN));
-    let [warning] = &reopened(&folder).warnings(THEN.plus(365 * 86_400))[..] else {
+    let [warning] = &reopened(&folder).warnings(THEN.plus(Duration::from_hours(365 * 24)))[..]
+    else {
         panic!("one warning")
     };
     assert_eq!(
@@ -64,10 +65,18 @@ fn a_refusal_is_a_warning_until_a_message_arrives() {
 fn a_repeated_failure_and_an_outage_after_a_refusal_change_nothing() {
     let folder = TempDir::new().expect("a folder");
     assert!(lose(&mut reopened(&folder), &unreachable(), THEN));
-    assert!(!lose(&mut reopened(&folder), &unreachable(), THEN.plus(300)));
-    assert!(lose(&mut reopened(&folder), &refused("request 1"), THEN.plus(600)));
-    assert!(!lose(&mut reopened(&folder), &refused("request 2"), THEN.plus(900)));
-    assert!(!lose(&mut reopened(&folder), &unreachable(), THEN.plus(2 * 86_400)));
+    assert!(!lose(&mut reopened(&folder), &unreachable(), THEN.plus(Duration::from_mins(5))));
+    assert!(lose(
+        &mut reopened(&folder),
+        &refused("request 1"),
+        THEN.plus(Duration::from_mins(10))
+    ));
+    assert!(!lose(
+        &mut reopened(&folder),
+        &refused("request 2"),
+        THEN.plus(Duration::from_mins(15))
+    ));
+    assert!(!lose(&mut reopened(&folder), &unreachable(), THEN.plus(Duration::from_hours(2 * 24))));
 }
 
 #[test]
@@ -77,8 +86,11 @@ fn a_temporary_fault_is_shown_for_a_day_and_not_reported() {
     lose(&mut losses, &unreachable(), THEN);
 
     assert_eq!(losses.take_report("phone", kind("ntfy"), THEN), None);
-    assert_eq!([86_399, 86_400].map(|later| losses.warnings(THEN.plus(later)).len()), [1, 0]);
-    assert!(lose(&mut losses, &unreachable(), THEN.plus(86_400)));
+    assert_eq!(
+        [86_399, 86_400].map(|later| losses.warnings(THEN.plus(Duration::from_secs(later))).len()),
+        [1, 0]
+    );
+    assert!(lose(&mut losses, &unreachable(), THEN.plus(Duration::from_hours(24))));
 }
 
 #[test]
@@ -134,8 +146,15 @@ fn a_monitor_is_only_reported_after_a_quarter_of_an_hour() {
         THEN,
     );
 
-    assert_eq!(losses.take_report("monitor", kind("healthchecks"), THEN.plus(899)), None);
-    assert!(losses.take_report("monitor", kind("healthchecks"), THEN.plus(900)).is_some());
+    assert_eq!(
+        losses.take_report("monitor", kind("healthchecks"), THEN.plus(Duration::from_secs(899))),
+        None
+    );
+    assert!(
+        losses
+            .take_report("monitor", kind("healthchecks"), THEN.plus(Duration::from_mins(15)))
+            .is_some()
+    );
 }
 
 #[test]

@@ -4,6 +4,7 @@ use super::*;
 use dynflare_core::Timestamp;
 use dynflare_net::secret::Secret;
 use dynflare_report::history_event::StoredBallot;
+use std::time::Duration;
 
 /// 2026-11-23 08:00 UTC.
 const THEN: Timestamp = Timestamp::from_secs(1_795_420_800);
@@ -14,7 +15,7 @@ fn event(details: HistoryEventDetails) -> HistoryEvent {
         name: "home.example.org".into(),
         rtype: "A".into(),
     };
-    HistoryEvent::new(THEN.plus(3 * 3600), record, details)
+    HistoryEvent::new(THEN.plus(Duration::from_hours(3)), record, details)
 }
 
 fn title_and_text(event: &HistoryEvent) -> [String; 2] {
@@ -189,7 +190,7 @@ fn records_that_fail_for_the_same_cause_share_a_message() {
     };
     let mut events: Vec<HistoryEvent> = RECORDS
         .into_iter()
-        .map(|(name, rtype)| of_record(name, rtype, denied(3, THEN.plus(60))))
+        .map(|(name, rtype)| of_record(name, rtype, denied(3, THEN.plus(Duration::from_mins(1)))))
         .collect();
     let names = "home.example.org A, home.example.org AAAA, www.example.org A and www.example.org \
                  AAAA at cloudflare";
@@ -243,7 +244,7 @@ fn records_that_recover_or_are_refused_together_share_a_message() {
     let recovered =
         |since| HistoryEventDetails::Recovered { since, skipped: false, left_alone: false };
     assert_eq!(
-        of_two(recovered(THEN), recovered(THEN.plus(9))),
+        of_two(recovered(THEN), recovered(THEN.plus(Duration::from_secs(9)))),
         [[
             "2 records are up to date again",
             "home.example.org A at cloudflare and www.example.org A at work are up to date again \
@@ -251,7 +252,8 @@ fn records_that_recover_or_are_refused_together_share_a_message() {
         ]]
     );
     assert!(
-        of_two(recovered(THEN), recovered(THEN.plus(7200)))[0][1].ends_with(" after up to 3 hours")
+        of_two(recovered(THEN), recovered(THEN.plus(Duration::from_hours(2))))[0][1]
+            .ends_with(" after up to 3 hours")
     );
     let refused = || HistoryEventDetails::Refused { cause: "the limit is 1".into(), hint: None };
     assert_eq!(
@@ -314,7 +316,7 @@ fn the_json_object_contains_the_event_and_the_message() {
         message.to_json(),
         json!({
             "id": message.id,
-            "at": THEN.plus(3 * 3600),
+            "at": THEN.plus(Duration::from_hours(3)),
             "kind": "changed",
             "title": "home.example.org A changed",
             "text": "home.example.org A at cloudflare is now 203.0.113.7; it was 203.0.113.5",

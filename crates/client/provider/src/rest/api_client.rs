@@ -45,8 +45,8 @@ const MAX_PARALLEL: usize = 4;
 /// The maximum number of pages in a list. A longer list probably repeats its pages.
 const MAX_PAGES: usize = 1_000;
 
-/// The number of seconds before the end of a session from which it is not used any more.
-const SESSION_MARGIN: u64 = 30;
+/// The time before the end of a session from which it is not used any more.
+const SESSION_MARGIN: Duration = Duration::from_secs(30);
 
 /// The time limit for ending a session. A session that was not ended expires by itself.
 const LOGOUT_TIMEOUT: Duration = Duration::from_secs(3);
@@ -536,8 +536,8 @@ impl ApiClient {
         if matches!(outcome, LoginOutcome::OneTimePasswordRejected(_))
             && !self.has_waited_in_vain.load(Ordering::Relaxed)
         {
-            let wait = totp::seconds_left(signing.now);
-            tokio::time::sleep(Duration::from_secs(wait)).await;
+            let wait = totp::time_left(signing.now);
+            tokio::time::sleep(wait).await;
             let later = SigningContext { now: signing.now.plus(wait), ..signing };
             outcome = self.log_in(login, request, later).await?;
         }

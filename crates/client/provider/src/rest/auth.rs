@@ -7,6 +7,7 @@ use dynflare_core::Timestamp;
 use dynflare_net::BaseUrl;
 use dynflare_net::secret::Secret;
 use serde_json::{Value, json};
+use std::time::Duration;
 
 /// How credentials are added to a request. Fields of the account are named by their keys.
 #[derive(Clone, Copy)]
@@ -141,8 +142,8 @@ pub(super) fn keystone_login(user: &Value, project_id: &str) -> Value {
 pub(super) struct Session {
     /// The token that authorizes requests. It is secret.
     pub(super) token: Secret,
-    /// Its lifetime in seconds; `None` if it lasts until the API rejects it.
-    pub(super) lifetime: Option<u64>,
+    /// Its lifetime; `None` if it lasts until the API rejects it.
+    pub(super) lifetime: Option<Duration>,
 }
 
 impl Session {
@@ -150,20 +151,21 @@ impl Session {
     pub(super) fn from_json(
         response: &ApiResponse,
         at: &str,
-        lifetime: Option<u64>,
+        lifetime: Option<Duration>,
     ) -> Result<Self, InvalidResponse> {
         Ok(Self { token: Secret::new(response.text(at)?), lifetime })
     }
 
     /// Reads the response to a request for an access token (RFC 6749 §5.1).
     pub(super) fn from_access_token(response: &ApiResponse) -> Result<Self, InvalidResponse> {
-        Self::from_json(response, "/access_token", response.number("/expires_in"))
+        let lifetime = response.number("/expires_in").map(Duration::from_secs);
+        Self::from_json(response, "/access_token", lifetime)
     }
 
     /// Reads the response to a login at OpenStack's Keystone.
     pub(super) fn from_keystone(
         response: &ApiResponse,
-        lifetime: u64,
+        lifetime: Duration,
     ) -> Result<Self, InvalidResponse> {
         let token = response.header("x-subject-token");
         let token = token.ok_or("there is no header `X-Subject-Token`")?;

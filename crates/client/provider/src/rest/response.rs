@@ -91,7 +91,7 @@ impl ApiResponse {
     /// has passed.
     pub(super) fn time_until(&self, header: &str, now: Timestamp) -> Option<Duration> {
         let until = Timestamp::from_secs(self.header(header)?.trim().parse().ok()?);
-        (until > now).then(|| Duration::from_secs(until.since(now)))
+        (until > now).then(|| until.since(now))
     }
 
     /// A query parameter of the next page's URL, which the `Link` header contains (RFC 8288 §3).

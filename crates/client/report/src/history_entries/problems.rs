@@ -12,6 +12,7 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU64;
 use std::ops::Range;
+use std::time::Duration;
 
 /// Whether a problem is over.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -170,7 +171,7 @@ impl<'a> HistoryProblem<'a> {
             (true, true) => "records have had",
         };
         let up_to = if self.is_outdated_time_uncertain { "up to " } else { "" };
-        let duration = format_rounded_duration(self.outdated_seconds);
+        let duration = format_rounded_duration(Duration::from_secs(self.outdated_seconds));
         Some(format!("{subject} an old address for {up_to}{duration}"))
     }
 }

@@ -36,7 +36,7 @@ fn change(of: &str, at: Timestamp, from: &[&str], to: &str) -> HistoryEvent {
 
 fn alarm(of: &str, since: Timestamp, cause: &str) -> HistoryEvent {
     let details = HistoryEventDetails::Failing { times: 3, since, cause: cause.into(), hint: None };
-    HistoryEvent::new(since.plus(120), record(of), details)
+    HistoryEvent::new(since.plus(Duration::from_mins(2)), record(of), details)
 }
 
 fn lost_address(of: &str, at: Timestamp) -> HistoryEvent {
@@ -320,9 +320,17 @@ fn a_clock_that_was_ahead_leaves_no_gap() {
     let count = |events: &[HistoryEvent], now| {
         history_entries(events, &DaemonStatus::default(), EntryScope::All, now).len()
     };
-    let ahead = since.plus(9 * 3600);
+    let ahead = since.plus(Duration::from_hours(9));
 
     assert_eq!(count(&[gap(ahead)], ahead), 1);
-    assert_eq!(count(&[gap(ahead)], since.plus(60)), 0, "it ends in the future");
-    assert_eq!(count(&[gap(ahead), gap(since.plus(60))], ahead), 0, "it was corrected");
+    assert_eq!(
+        count(&[gap(ahead)], since.plus(Duration::from_mins(1))),
+        0,
+        "it ends in the future"
+    );
+    assert_eq!(
+        count(&[gap(ahead), gap(since.plus(Duration::from_mins(1)))], ahead),
+        0,
+        "it was corrected"
+    );
 }

@@ -24,10 +24,10 @@ fn status() -> DaemonStatus {
 fn health_needs_a_running_loop_and_a_recent_successful_round() {
     let healthy = status();
     assert_eq!(healthy.health(Timestamp::from_secs(1_000)), Ok(()));
-    assert_eq!(healthy.health(Timestamp::from_secs(1_300 + MAX_ROUND_DELAY)), Ok(()));
+    assert_eq!(healthy.health(Timestamp::from_secs(1_300 + MAX_ROUND_DELAY.as_secs())), Ok(()));
     let reason = "Dynflare does not respond, its last activity was 7 minutes ago";
     assert_eq!(
-        healthy.health(Timestamp::from_secs(1_301 + MAX_ROUND_DELAY)),
+        healthy.health(Timestamp::from_secs(1_301 + MAX_ROUND_DELAY.as_secs())),
         Err(reason.to_owned())
     );
     assert_eq!(
@@ -36,8 +36,8 @@ fn health_needs_a_running_loop_and_a_recent_successful_round() {
         "a clock that was set back does no harm"
     );
     let in_round = DaemonStatus { in_round: true, healthy_until: Timestamp::MAX, ..status() };
-    assert_eq!(in_round.health(Timestamp::from_secs(1_000 + MAX_ROUND_DURATION)), Ok(()));
-    assert!(in_round.health(Timestamp::from_secs(1_001 + MAX_ROUND_DURATION)).is_err());
+    assert_eq!(in_round.health(Timestamp::from_secs(1_000 + MAX_ROUND_DURATION.as_secs())), Ok(()));
+    assert!(in_round.health(Timestamp::from_secs(1_001 + MAX_ROUND_DURATION.as_secs())).is_err());
     let event_driven = DaemonStatus { next: None, healthy_until: Timestamp::MAX, ..status() };
     assert_eq!(event_driven.health(Timestamp::from_secs(1_000_000)), Ok(()));
 }

@@ -25,6 +25,7 @@ use dynflare_messages::duration::{format_rounded_duration, format_wait};
 use dynflare_messages::problem::Problem;
 use dynflare_messages::record::RecordIdentity;
 use itertools::Itertools;
+use std::time::Duration;
 
 /// The output for a running daemon: whether the records are up to date, errors, the other records,
 /// and the addresses. With [`DetailLevel::Verbose`], complete tables.
@@ -68,7 +69,7 @@ pub fn status_blocks(status: &DaemonStatus, now: Timestamp, detail: DetailLevel)
     if detail >= DetailLevel::Verbose
         && let Some(interval) = status.watch_interval()
     {
-        let interval = format_wait(interval);
+        let interval = format_wait(Duration::from_secs(interval));
         let text = format!("between checks, Dynflare watches your IP address every {interval}");
         blocks.push(Block::Text(text));
     }
@@ -480,7 +481,7 @@ pub fn evidence_text(
 fn age_text(status: &DaemonStatus, record: &RecordStatus, now: Timestamp) -> Option<String> {
     let read = record.read?;
     let round = status.round.as_ref().filter(|round| round.cause != RoundCause::Retry.as_str())?;
-    let round_start = round.at.minus(round.took_ms.div_ceil(1000) + 1);
+    let round_start = round.at.minus(Duration::from_secs(round.took_ms.div_ceil(1000) + 1));
 
     if read >= round_start {
         None

@@ -41,8 +41,8 @@ impl RouterEventMode {
     }
 }
 
-/// The requested duration of a subscription, in seconds: the minimum that UPnP recommends (§4.1.2).
-const SUBSCRIPTION_SECONDS: u64 = 1800;
+/// The requested duration of a subscription: the minimum that UPnP recommends (§4.1.2).
+const SUBSCRIPTION_TIME: Duration = Duration::from_mins(30);
 
 /// The minimum and maximum time until a renewal, whatever duration the router grants.
 const RENEWAL_LIMITS: [Duration; 2] = [Duration::from_secs(10), Duration::from_mins(15)];
@@ -122,7 +122,7 @@ impl UpnpEventService {
         let headers = [
             ("callback", format!("<{callback}>")),
             ("nt", "upnp:event".to_owned()),
-            ("timeout", format!("Second-{SUBSCRIPTION_SECONDS}")),
+            ("timeout", format!("Second-{}", SUBSCRIPTION_TIME.as_secs())),
         ];
         let response = self.send(b"SUBSCRIBE", &headers, timeout).await?;
         parse_subscription(&response, None)
@@ -130,8 +130,10 @@ impl UpnpEventService {
 
     /// Renews a subscription (§4.1.3).
     pub async fn renew(&self, id: &str, timeout: Duration) -> Result<UpnpSubscription, Fault> {
-        let headers =
-            [("sid", id.to_owned()), ("timeout", format!("Second-{SUBSCRIPTION_SECONDS}"))];
+        let headers = [
+            ("sid", id.to_owned()),
+            ("timeout", format!("Second-{}", SUBSCRIPTION_TIME.as_secs())),
+        ];
         let response = self.send(b"SUBSCRIBE", &headers, timeout).await?;
         parse_subscription(&response, Some(id))
     }
@@ -189,8 +191,8 @@ fn parse_subscription(
     let duration =
         single_header("timeout").and_then(|text| text.get(7..)).and_then(|text| text.parse().ok());
     let [shortest, longest] = RENEWAL_LIMITS;
-    let renew_after =
-        Duration::from_secs(duration.unwrap_or(SUBSCRIPTION_SECONDS) / 2).clamp(shortest, longest);
+    let renew_after = Duration::from_secs(duration.unwrap_or(SUBSCRIPTION_TIME.as_secs()) / 2)
+        .clamp(shortest, longest);
     Ok(UpnpSubscription { id: id.to_owned(), renew_after })
 }
 

@@ -33,6 +33,7 @@ use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::ops::Range;
+use std::time::Duration;
 
 const SEEDS: Range<u64> = 0..120;
 const START: Timestamp = Timestamp::from_secs(1_800_000_000);
@@ -41,7 +42,7 @@ const DAY: u64 = 24 * 60 * MINUTE;
 const WEEK: u64 = 7 * DAY;
 
 /// How long the manual says that a zone is tried again.
-const RETRY_TIME: u64 = 65 * MINUTE;
+const RETRY_TIME: Duration = Duration::from_mins(65);
 
 const ZONES: [&str; 2] = ["example.org", "example.net"];
 
@@ -214,7 +215,9 @@ impl<'a> Week<'a> {
     }
 
     fn step(&mut self) {
-        self.now = self.now.plus(self.pick(&[1, 5, 5, 20, 70, 600]).expect("a choice") * MINUTE);
+        self.now = self.now.plus(Duration::from_secs(
+            self.pick(&[1, 5, 5, 20, 70, 600]).expect("a choice") * MINUTE,
+        ));
         match self.random.below(15) {
             0 | 1 => self.change_address(),
             2 => self.return_to_earlier_address(),
@@ -414,7 +417,7 @@ impl<'a> Week<'a> {
                 address,
                 hostnames,
                 replaced,
-                held_until: Some(self.now.plus(DAY)),
+                held_until: Some(self.now.plus(Duration::from_hours(24))),
             };
         }
 
@@ -451,7 +454,7 @@ impl<'a> Week<'a> {
 
         for ((other, zone), end) in &mut self.claims {
             if *other != address {
-                let remaining = if finished.contains(zone) { 0 } else { RETRY_TIME };
+                let remaining = if finished.contains(zone) { Duration::ZERO } else { RETRY_TIME };
                 *end = (*end).min(self.now.plus(remaining));
             }
         }
@@ -632,7 +635,7 @@ fn only_the_hostnames_of_the_home_change_and_the_forecast_names_them() {
     let mut counts = Counts::default();
     for seed in SEEDS {
         let mut week = Week::start(seed, &mut counts);
-        while week.now < START.plus(WEEK) {
+        while week.now < START.plus(Duration::from_secs(WEEK)) {
             week.step();
         }
         week.finish();

@@ -32,21 +32,22 @@ use itertools::Itertools as _;
 use std::collections::BTreeSet;
 use std::collections::btree_map::Entry;
 use std::net::IpAddr;
+use std::time::Duration;
 
-const DAY: u64 = 24 * 60 * 60;
+const DAY: Duration = Duration::from_hours(24);
 
-/// For how many seconds after a change a zone is tried again. Then its hostnames are reported.
-const RETRY_TIME: u64 = UnlistedState::WAIT;
+/// For how long after a change a zone is tried again. Then its hostnames are reported.
+const RETRY_TIME: Duration = UnlistedState::WAIT;
 
-/// After how many seconds without a check a job no longer counts as having the setting.
-const JOB_LIFETIME: u64 = 9 * DAY;
+/// After how long without a check a job no longer counts as having the setting.
+const JOB_LIFETIME: Duration = Duration::from_hours(9 * 24);
 
-/// How many seconds after the first check another one still counts as part of the same start. The
-/// daemon can check IPv4 and IPv6 separately, and a slow provider reports its part later.
-const START_TIME: u64 = 60;
+/// How long after the first check another one still counts as part of the same start. The daemon
+/// can check IPv4 and IPv6 separately, and a slow provider reports its part later.
+const START_TIME: Duration = Duration::from_mins(1);
 
-/// After how many seconds the first address counts as the home's, although it has replaced another.
-const FIRST_HOLD: u64 = DAY;
+/// The time after which the first address counts as the home's, although it has replaced another.
+const FIRST_HOLD: Duration = Duration::from_hours(24);
 
 /// Notes whether the job with these hostnames has the setting. Several jobs can share the state,
 /// and one without the setting must not turn it off for the others.
@@ -67,7 +68,9 @@ pub(super) fn note_setting<'a>(
         following.jobs.retain(|name, _| !known.contains(&name));
     } else if let Some(name) = known.first().copied().or(first) {
         // A check without news must not write the state, so the time changes once a day.
-        following.jobs.insert(name.clone(), now.minus(now.as_secs() % DAY));
+        following
+            .jobs
+            .insert(name.clone(), now.minus(Duration::from_secs(now.as_secs() % DAY.as_secs())));
         following.was_on = true;
     }
     following.jobs.retain(|_, day| day.distance(now) < JOB_LIFETIME);

@@ -14,6 +14,7 @@ use dynflare_engine::zone_listing::ZoneListing;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::Path;
 use std::sync::LazyLock;
+use std::time::Duration;
 
 pub(super) const ACCOUNT: &str = "cloudflare";
 
@@ -157,9 +158,11 @@ fn a_static_address_neither_takes_hostnames_nor_holds_them_back() {
 
 #[test]
 fn the_first_address_needs_a_list_if_the_first_check_has_replaced_a_value() {
-    for (replaced_at, is_following) in
-        [(NOW.minus(600), false), (NOW, false), (NOW.plus(600), true)]
-    {
+    for (replaced_at, is_following) in [
+        (NOW.minus(Duration::from_mins(10)), false),
+        (NOW, false),
+        (NOW.plus(Duration::from_mins(10)), true),
+    ] {
         let mut unlisted = started_at(OLD);
         follows(&mut unlisted, OLD, &AddressFacts::replacing(THIRD, OLD, replaced_at));
 
@@ -180,9 +183,19 @@ fn the_first_hold_ends_after_a_day_unless_the_replaced_address_returns() {
     ] {
         let mut unlisted = if is_first { UnlistedState::default() } else { started_at(OLD) };
         follows(&mut unlisted, NEW, &AddressFacts::replacing(OLD, NEW, NOW));
-        note_check(&mut unlisted, &ON, &AddressFacts::publishing(NEW), NOW.plus(last_seen));
+        note_check(
+            &mut unlisted,
+            &ON,
+            &AddressFacts::publishing(NEW),
+            NOW.plus(Duration::from_secs(last_seen)),
+        );
 
-        note_check(&mut unlisted, &ON, &AddressFacts::publishing(next), NOW.plus(2 * DAY));
+        note_check(
+            &mut unlisted,
+            &ON,
+            &AddressFacts::publishing(next),
+            NOW.plus(Duration::from_hours(2 * 24)),
+        );
         let result = unlisted.lets_follow(NEW, &zone(), &name("site.example.org"));
         assert_eq!(result, is_following, "{is_first}, {last_seen}, {next}");
     }
@@ -200,7 +213,12 @@ fn a_replaced_address_in_the_current_network_is_no_sign_of_a_return() {
     let mut unlisted = started_at(ipv6);
     follows(&mut unlisted, NEW, &only_ipv4);
     for address in [ipv6, NEW] {
-        note_check(&mut unlisted, &ON, &AddressFacts::publishing(address), NOW.plus(24 * 60 * 60));
+        note_check(
+            &mut unlisted,
+            &ON,
+            &AddressFacts::publishing(address),
+            NOW.plus(Duration::from_hours(24)),
+        );
     }
     assert!(unlisted.lets_follow(NEW, &zone(), &name("site.example.org")));
 }
@@ -279,7 +297,7 @@ fn a_job_that_notices_the_same_change_keeps_the_list_of_the_other_one() {
 
     let to_vps = AddressFacts::publishing(NEW);
     check(first.unlisted_mut(), &to_vps, vec![record("vps.example.org", NEW, "")]);
-    note_check(second.unlisted_mut(), &ON, &to_vps, NOW.plus(1));
+    note_check(second.unlisted_mut(), &ON, &to_vps, NOW.plus(Duration::from_secs(1)));
     first.merge(&before, &second);
 
     let records = vec![record("home.example.org", NEW, ""), record("vps.example.org", NEW, "")];

@@ -17,6 +17,7 @@ use dynflare_report::status::{
     RecordState,
 };
 use maud::{Html, html};
+use std::time::Duration;
 
 /// The state of the page, for the title.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -311,7 +312,7 @@ fn render_checks(page: PageContent<'_>) -> Html {
     let is_watched_between_checks = status.watch_interval().is_some();
 
     html! {
-        @if let Some(interval) = watch_interval {
+        @if let Some(interval) = watch_interval.map(Duration::from_secs) {
             p.watch { "Watching your IP address every " (format_wait(interval)) }
         }
         p.quiet {

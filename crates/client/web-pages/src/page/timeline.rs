@@ -22,6 +22,7 @@ use itertools::Itertools as _;
 use maud::{Html, html};
 use std::ops::Range;
 use std::slice;
+use std::time::Duration;
 
 /// The maximum number of addresses, and of problems, in a tooltip and below the bars.
 const MAX_ITEMS: usize = 3;
@@ -239,7 +240,7 @@ fn summarize_problems(problems: &[HistoryProblem<'_>]) -> String {
 }
 
 fn summarize_gaps(gaps: &[Range<Timestamp>]) -> String {
-    let seconds = gaps.iter().map(|gap| gap.end.since(gap.start));
-    let duration = format_rounded_duration(seconds.fold(0, u64::saturating_add));
+    let lengths = gaps.iter().map(|gap| gap.end.since(gap.start));
+    let duration = format_rounded_duration(lengths.fold(Duration::ZERO, Duration::saturating_add));
     format!("Dynflare was not running for about {duration}")
 }

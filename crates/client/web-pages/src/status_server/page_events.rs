@@ -16,8 +16,8 @@ use tokio::sync::{Semaphore, watch};
 /// How long a response waits for a change. Shorter than the response timeout of any listener.
 const TIMEOUT: Duration = Duration::from_secs(8);
 
-/// The reconnect delay of the browser in milliseconds. It limits how often the page is refreshed.
-const RETRY_MILLISECONDS: u64 = 500;
+/// The reconnect delay of the browser. It limits how often the page is refreshed.
+const RETRY_DELAY: Duration = Duration::from_millis(500);
 
 /// Responds with the next event, if the limit of waiting clients is not reached.
 pub(super) fn answer<'a>(
@@ -67,7 +67,7 @@ fn number(status: &DaemonStatus) -> u64 {
 }
 
 fn event(number: u64) -> ServerResponse {
-    let text = format!("retry: {RETRY_MILLISECONDS}\nid: {number}\ndata: {number}\n\n");
+    let text = format!("retry: {}\nid: {number}\ndata: {number}\n\n", RETRY_DELAY.as_millis());
     ServerResponse::new(200, "text/event-stream", text)
 }
 

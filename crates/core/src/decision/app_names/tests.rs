@@ -11,6 +11,7 @@ use crate::saved_state::SavedState;
 use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::vec;
+use core::time::Duration;
 
 const APP: &str = "app.example.org";
 const WILDCARD: &str = "*.example.org";
@@ -155,7 +156,7 @@ fn an_annotation_counts_as_a_label_and_the_host_of_an_ingress_as_a_site() {
     let request = RequestedName { name: name(APP), app: "web".into(), options: BTreeMap::new() };
     let list = AppNameList { part: "ingresses".into(), names: vec![request] };
     let answer = PlatformAnswer { lists: [list].into(), ..PlatformAnswer::default() };
-    case.state.apps.note_answer("kubernetes", &answer, Timestamp::EPOCH, 600);
+    case.state.apps.note_answer("kubernetes", &answer, Timestamp::EPOCH, Duration::from_mins(10));
     assert_eq!(case.results(), ["leave"; 2]);
 
     case.state.apps.note_labelled("kubernetes", "ingresses", name(APP));

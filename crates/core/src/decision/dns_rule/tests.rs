@@ -8,7 +8,7 @@ use crate::Timestamp;
 use crate::name::DomainName;
 use crate::record::RrSetKey;
 use crate::saved_state::dns_finding::{DnsDifference, DnsFinding};
-use crate::saved_state::dns_state::DnsNews;
+use crate::saved_state::dns_state::{DnsNews, HOUR};
 use alloc::vec;
 use alloc::vec::Vec;
 use core::assert_matches;
@@ -44,7 +44,7 @@ impl Record {
             has_working_ipv4: false,
             publication_time: None,
             written: Some(Timestamp::EPOCH),
-            now: Timestamp::from_secs(HOUR),
+            now: Timestamp::EPOCH.plus(HOUR),
         };
         Self { values: vec![OWN.into()], facts, state: DnsState::default() }
     }
@@ -146,9 +146,9 @@ fn each_kind_of_provider_has_its_time_to_publish() {
     ] {
         let mut record = Record::proven_at(provider);
         record.change("203.0.113.8");
-        record.facts.now = record.facts.now.plus(seconds - 1);
+        record.facts.now = record.facts.now.plus(Duration::from_secs(seconds - 1));
         assert_eq!(record.check(&[OWN]), Verdict::Recent);
-        record.facts.now = record.facts.now.plus(1);
+        record.facts.now = record.facts.now.plus(Duration::from_secs(1));
         assert_eq!(record.check(&[OWN]), Verdict::Error);
     }
 }
@@ -163,7 +163,7 @@ fn a_slow_provider_causes_no_error_within_its_own_time_to_publish() {
     assert_eq!(record.check(&[OWN]), Verdict::Recent);
     assert!(!record.needs_repeat(&[OWN], PushRepeats::default()));
 
-    record.facts.now = record.facts.now.plus(60);
+    record.facts.now = record.facts.now.plus(Duration::from_mins(1));
     assert_eq!(record.check(&[OWN]), Verdict::Error);
 }
 
@@ -251,7 +251,7 @@ fn an_error_that_alternates_with_a_warning_has_one_start_and_one_end() {
         record.state.take_news()
     });
 
-    let recovery = Some(DnsNews::Recovered { since: Timestamp::from_secs(HOUR) });
+    let recovery = Some(DnsNews::Recovered { since: Timestamp::EPOCH.plus(HOUR) });
     assert_eq!(news, [Some(DnsNews::Problem), Some(DnsNews::Problem), None, None, recovery]);
 }
 
@@ -267,13 +267,13 @@ fn the_return_from_an_error_to_an_earlier_warning_is_news() {
 #[test]
 fn without_the_time_of_the_write_a_difference_is_a_warning_that_is_not_notified() {
     // An update notes the time at which it has first read the values, and a plan notes nothing.
-    for written in [Some(Timestamp::from_secs(HOUR)), None] {
+    for written in [Some(Timestamp::EPOCH.plus(HOUR)), None] {
         let mut record = Record::at(DnsProvider::Cloudflare);
         record.facts.written = written;
         assert_eq!(record.check(&[OTHER]), Verdict::Warning(UnknownAge));
         assert_eq!((record.state.take_news(), record.state.last_difference), (None, None));
 
-        record.facts.now = record.facts.now.plus(300);
+        record.facts.now = record.facts.now.plus(Duration::from_mins(5));
         assert_eq!(record.check(&[OTHER]), Verdict::Error);
     }
 }
@@ -327,7 +327,7 @@ fn a_missing_record_that_was_never_seen_gets_one_repeat() {
 fn repeats_neither_postpone_nor_interrupt_an_error() {
     let mut record = Record::proven_at(DnsProvider::WriteOnly);
     let verdicts = [0, 200, 200, 200].map(|seconds| {
-        record.facts.now = record.facts.now.plus(seconds);
+        record.facts.now = record.facts.now.plus(Duration::from_secs(seconds));
         record.facts.written = Some(record.facts.now);
         record.check(&[""])
     });
@@ -336,11 +336,12 @@ fn repeats_neither_postpone_nor_interrupt_an_error() {
 
 #[test]
 fn looks_wait_for_an_hour_unless_they_can_show_something_new() {
-    let is_due_after =
-        |record: &Record, seconds| record.state.is_look_due(record.facts.now.plus(seconds));
+    let is_due_after = |record: &Record, seconds| {
+        record.state.is_look_due(record.facts.now.plus(Duration::from_secs(seconds)))
+    };
 
     let mut readable = Record::proven_at(DnsProvider::Readable);
-    assert!(!is_due_after(&readable, HOUR - 1) && is_due_after(&readable, HOUR));
+    assert!(!is_due_after(&readable, 3_599) && is_due_after(&readable, 3_600));
     readable.change("203.0.113.8");
     assert!(is_due_after(&readable, 0));
     readable.check(&[OWN]);
@@ -352,7 +353,7 @@ fn looks_wait_for_an_hour_unless_they_can_show_something_new() {
     assert!(is_due_after(&write_only, 0));
     write_only.fail_to_look(DnsObstacle::Silence);
     write_only.change("203.0.113.8");
-    assert!(!is_due_after(&write_only, HOUR - 1) && is_due_after(&write_only, HOUR));
+    assert!(!is_due_after(&write_only, 3_599) && is_due_after(&write_only, 3_600));
 }
 
 #[test]
@@ -363,7 +364,7 @@ fn a_further_check_with_the_same_answers_leaves_the_state_as_it_is() {
             record.check(answers);
             let earlier = record.state.clone();
 
-            record.facts.now = record.facts.now.plus(300);
+            record.facts.now = record.facts.now.plus(Duration::from_mins(5));
             record.check(answers);
             assert_eq!(record.state, earlier, "{provider:?} {answers:?}");
         }
@@ -450,12 +451,15 @@ fn news_that_were_not_sent_are_news_again() {
 #[test]
 fn a_forced_repeat_is_saved_and_holds_the_next_one_for_an_hour() {
     let mut state = DnsState::default();
-    assert_eq!((state.forced_repeat_wait(Timestamp::EPOCH), state.essence().is_some()), (0, false));
+    assert_eq!(
+        (state.forced_repeat_wait(Timestamp::EPOCH), state.essence().is_some()),
+        (Duration::ZERO, false)
+    );
 
     state.note_forced_repeat(Timestamp::EPOCH);
     assert_eq!(
         (state.forced_repeat_wait(Timestamp::from_secs(600)), state.essence().is_some()),
-        (3_000, true)
+        (Duration::from_mins(50), true)
     );
 }
 
@@ -474,13 +478,13 @@ fn a_warning_outlasts_silence_and_ends_if_the_record_needs_no_values() {
     record.check(&[OTHER]);
     record.facts.now = record.facts.now.plus(HOUR);
     assert_eq!(record.fail_to_look(DnsObstacle::Silence), Verdict::Warning(NeverSeen));
-    assert_eq!(record.state.differs_since, Some(Timestamp::from_secs(HOUR)));
+    assert_eq!(record.state.differs_since, Some(Timestamp::EPOCH.plus(HOUR)));
 
     assert_eq!(record.observe(DnsObservation::NoValues), Verdict::NotAsked);
     let DnsState { warning, differs_since, last_difference, .. } = record.state;
     assert_eq!(
         (warning, differs_since, last_difference),
-        (None, None, Some(Timestamp::from_secs(2 * HOUR)))
+        (None, None, Some(Timestamp::EPOCH.plus(2 * HOUR)))
     );
 }
 

@@ -20,6 +20,7 @@ use alloc::string::{String, ToString};
 use alloc::vec;
 use alloc::vec::Vec;
 use core::assert_matches;
+use core::time::Duration;
 
 const NOW: Timestamp = Timestamp::from_secs(1_800_000_000);
 
@@ -37,7 +38,7 @@ fn account_key() -> AccountRrSetKey {
 
 fn state(known: &KnownValues) -> SavedState {
     let mut state = SavedState::default();
-    state.note_known(&account_key(), known, NOW.minus(86_400));
+    state.note_known(&account_key(), known, NOW.minus(Duration::from_hours(24)));
     state
 }
 
@@ -66,7 +67,7 @@ fn decide_with(
 fn deleting() -> RecordPolicy {
     RecordPolicy {
         on_no_address: CleanupPolicy::Delete,
-        grace: 0,
+        grace: Duration::ZERO,
         on_stop: CleanupPolicy::Delete,
         ..RecordPolicy::default()
     }
@@ -237,7 +238,7 @@ fn deletes_only_if_the_policy_allows_it_and_only_created_records() {
 fn waits_for_the_grace_period_before_it_deletes() {
     let records = [record("1", "192.0.2.1", OURS)];
     let mut state = state(&known(&["192.0.2.1"], &["192.0.2.1"]));
-    let policy = RecordPolicy { grace: 600, ..deleting() };
+    let policy = RecordPolicy { grace: Duration::from_mins(10), ..deleting() };
     let decide = |state: &SavedState, removal| {
         decide_with(
             ObservedRecords::Records(&records),
@@ -246,10 +247,17 @@ fn waits_for_the_grace_period_before_it_deletes() {
             (Some(removal), policy),
         )
     };
-    assert_eq!(decide(&state, RemovalCause::NoAddress), UpdateDecision::DeleteLater(600));
+    assert_eq!(
+        decide(&state, RemovalCause::NoAddress),
+        UpdateDecision::DeleteLater(Duration::from_mins(10))
+    );
     assert_matches!(decide(&state, RemovalCause::Stop), UpdateDecision::Change(_));
     for at in [600, 300, 0] {
-        state.note_absence(&account_key(), NOW.minus(at), 600);
+        state.note_absence(
+            &account_key(),
+            NOW.minus(Duration::from_secs(at)),
+            Duration::from_mins(10),
+        );
     }
     assert_matches!(decide(&state, RemovalCause::NoAddress), UpdateDecision::Change(_));
 }

@@ -15,6 +15,7 @@ use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
+use core::time::Duration;
 
 const LIVES: u64 = 1_500;
 const STEPS: u64 = 40;
@@ -137,14 +138,14 @@ impl Life {
         let limits = SafetyLimits {
             deletions: 9,
             changes_per_hour: usize::MAX,
-            flap_window: 0,
+            flap_window: Duration::ZERO,
             allow: Vec::from(["192.0.2.0/24".parse().expect("a prefix")]),
             deny: Vec::new(),
         };
         let policy = RecordPolicy {
             on_no_address: CleanupPolicy::Delete,
             on_stop: CleanupPolicy::Delete,
-            grace: 0,
+            grace: Duration::ZERO,
             ..RecordPolicy::default()
         };
         decide(&DecisionInput {
@@ -162,7 +163,7 @@ impl Life {
 
     /// Dynflare updates the name, or deletes its records if there are no `values`.
     fn round(&mut self, values: &[&str], write: Write) {
-        self.now = self.now.plus(300);
+        self.now = self.now.plus(Duration::from_mins(5));
         let removal = values.is_empty().then_some(RemovalCause::Stop);
         let saved = self.state.clone();
         let current = self.values();

@@ -14,6 +14,7 @@ use alloc::borrow::ToOwned;
 use alloc::vec;
 use alloc::vec::Vec;
 use core::assert_matches;
+use core::time::Duration;
 
 const NOW: Timestamp = Timestamp::from_secs(1_800_000_000);
 const MINUTE: u64 = 60;
@@ -83,14 +84,17 @@ fn other() -> RrSet {
 #[test]
 fn repeats_an_update_after_an_outage_at_most_once_an_hour() {
     let mut name = Name::new();
-    assert_eq!(name.check(NOW.plus(MINUTE), None), None, "there was no outage");
+    assert_eq!(name.check(NOW.plus(Duration::from_mins(1)), None), None, "there was no outage");
     let mut sent = Vec::new();
     for minute in 2..=130 {
         // The connection fails every other minute.
         if minute % 2 == 0 {
             name.state.note_repeat_due(&Name::key());
         } else {
-            sent.extend(name.check(NOW.plus(minute * MINUTE), None).map(|cause| (minute, cause)));
+            sent.extend(
+                name.check(NOW.plus(Duration::from_secs(minute * MINUTE)), None)
+                    .map(|cause| (minute, cause)),
+            );
         }
     }
     assert_eq!(sent, [3, 63, 123].map(|minute| (minute, RepeatCause::Outage)));
@@ -100,16 +104,16 @@ fn repeats_an_update_after_an_outage_at_most_once_an_hour() {
 fn an_update_with_an_unclear_result_is_repeated_without_this_limit() {
     let mut name = Name::new();
     name.state.note_repeat_due(&Name::key());
-    assert_eq!(name.check(NOW.plus(MINUTE), None), Some(RepeatCause::Outage));
-    name.state.note_push(&Name::key(), NOW.plus(2 * MINUTE));
-    assert_eq!(name.check(NOW.plus(3 * MINUTE), None), Some(RepeatCause::Unclear));
+    assert_eq!(name.check(NOW.plus(Duration::from_mins(1)), None), Some(RepeatCause::Outage));
+    name.state.note_push(&Name::key(), NOW.plus(Duration::from_mins(2)));
+    assert_eq!(name.check(NOW.plus(Duration::from_mins(3)), None), Some(RepeatCause::Unclear));
 }
 
 #[test]
 fn a_changed_address_is_sent_without_this_limit() {
     let mut name = Name::new();
     name.state.note_repeat_due(&Name::key());
-    assert_eq!(name.check(NOW.plus(MINUTE), None), Some(RepeatCause::Outage));
+    assert_eq!(name.check(NOW.plus(Duration::from_mins(1)), None), Some(RepeatCause::Outage));
     let allow = vec!["192.0.2.0/24".parse().expect("a prefix")];
     let limits = SafetyLimits { allow, ..SafetyLimits::default() };
     let decision = decide(&DecisionInput {
@@ -124,7 +128,7 @@ fn a_changed_address_is_sent_without_this_limit() {
         policy: RecordPolicy::default(),
         limits: &limits,
         last_attempt: None,
-        now: NOW.plus(2 * MINUTE),
+        now: NOW.plus(Duration::from_mins(2)),
     });
     assert_matches!(decision, UpdateDecision::Change(_));
 }
@@ -133,18 +137,25 @@ fn a_changed_address_is_sent_without_this_limit() {
 fn sends_the_address_again_if_the_name_servers_must_have_published_it_and_return_another() {
     let mut name = Name::new();
     assert_eq!(
-        name.check(NOW.plus(10 * MINUTE - 1), Some(&other())),
+        name.check(NOW.plus(Duration::from_secs(10 * MINUTE - 1)), Some(&other())),
         None,
         "TTL and 5 minutes have not passed"
     );
-    assert_eq!(name.check(NOW.plus(10 * MINUTE), Some(&other())), Some(RepeatCause::Overwritten));
-    assert_eq!(name.check(NOW.plus(HOUR), Some(&other())), None, "at most once an hour");
+    assert_eq!(
+        name.check(NOW.plus(Duration::from_mins(10)), Some(&other())),
+        Some(RepeatCause::Overwritten)
+    );
+    assert_eq!(
+        name.check(NOW.plus(Duration::from_hours(1)), Some(&other())),
+        None,
+        "at most once an hour"
+    );
     let both = rrset(300, &["192.0.2.7", "198.51.100.4"]);
     for in_dns in [None, Some(&both)] {
-        assert_eq!(name.check(NOW.plus(2 * HOUR), in_dns), None, "{in_dns:?}");
+        assert_eq!(name.check(NOW.plus(Duration::from_hours(2)), in_dns), None, "{in_dns:?}");
     }
     assert_eq!(
-        name.check(NOW.plus(2 * HOUR), Some(&rrset(300, &[]))),
+        name.check(NOW.plus(Duration::from_hours(2)), Some(&rrset(300, &[]))),
         Some(RepeatCause::Overwritten),
         "no record"
     );
@@ -154,20 +165,29 @@ fn sends_the_address_again_if_the_name_servers_must_have_published_it_and_return
 fn repeats_an_update_without_effect_at_growing_intervals_up_to_a_day() {
     let mut name = Name::new();
     let hours: Vec<u64> = (1..=80)
-        .filter(|hour| name.check(NOW.plus(hour * HOUR), Some(&other())).is_some())
+        .filter(|hour| {
+            name.check(NOW.plus(Duration::from_secs(hour * HOUR)), Some(&other())).is_some()
+        })
         .collect();
     assert_eq!(hours, [1, 2, 4, 8, 16, 32, 56, 80]);
     assert!(!name.state.is_never_listed(&Name::key()));
 
     let mut corrected = Name { state: name.state.clone() };
-    assert_eq!(corrected.check(NOW.plus(81 * HOUR), Some(&rrset(300, &["192.0.2.7"]))), None);
     assert_eq!(
-        corrected.check(NOW.plus(82 * HOUR), Some(&other())),
+        corrected.check(NOW.plus(Duration::from_hours(81)), Some(&rrset(300, &["192.0.2.7"]))),
+        None
+    );
+    assert_eq!(
+        corrected.check(NOW.plus(Duration::from_hours(82)), Some(&other())),
         Some(RepeatCause::Overwritten),
         "the last update had an effect after all"
     );
     name.state.lift_suspensions_in(&ReleaseScope::ALL);
-    assert_eq!(name.check(NOW.plus(81 * HOUR), Some(&other())), None, "no option resets the limit");
+    assert_eq!(
+        name.check(NOW.plus(Duration::from_hours(81)), Some(&other())),
+        None,
+        "no option resets the limit"
+    );
 }
 
 #[test]
@@ -175,6 +195,6 @@ fn a_name_without_own_addresses_is_left_to_other_clients() {
     let mut name = Name::new();
     name.accept(&[], &PushReason::Changed(desired(&["192.0.2.7"]).values), NOW);
     name.state.note_repeat_due(&Name::key());
-    let decision = name.decide(&[], NOW.plus(2 * HOUR), Some(&other()));
+    let decision = name.decide(&[], NOW.plus(Duration::from_hours(2)), Some(&other()));
     assert_matches!(decision, UpdateDecision::Keep(_));
 }

@@ -22,6 +22,7 @@ use alloc::string::String;
 use alloc::vec;
 use alloc::vec::Vec;
 use core::assert_matches;
+use core::time::Duration;
 
 const NOW: Timestamp = Timestamp::from_secs(1_800_000_000);
 
@@ -88,7 +89,7 @@ impl Case {
         let request = RequestedName { name, app: "container www".into(), options: BTreeMap::new() };
         let list = AppNameList { part: String::new(), names: vec![request] };
         let answer = PlatformAnswer { lists: [list].into(), ..PlatformAnswer::default() };
-        self.state.apps.note_answer("docker", &answer, NOW, 600);
+        self.state.apps.note_answer("docker", &answer, NOW, Duration::from_mins(10));
     }
 }
 
@@ -156,12 +157,12 @@ fn a_name_of_another_server_is_refused_if_takeovers_are_forbidden() {
 fn a_detected_address_may_return_once() {
     let mut case = Case::new();
     case.existing = vec![record("1", "192.0.2.1", OURS)];
-    case.note_replacement("192.0.2.7", "192.0.2.1", NOW.minus(180));
+    case.note_replacement("192.0.2.7", "192.0.2.1", NOW.minus(Duration::from_mins(3)));
     assert!(is_changed(&case.facts()));
     assert!(is_flapping(&RecordFacts { is_requested: true, ..case.facts() }));
 
-    case.note_replacement("192.0.2.1", "192.0.2.7", NOW.minus(120));
-    case.note_replacement("192.0.2.7", "192.0.2.1", NOW.minus(60));
+    case.note_replacement("192.0.2.1", "192.0.2.7", NOW.minus(Duration::from_mins(2)));
+    case.note_replacement("192.0.2.7", "192.0.2.1", NOW.minus(Duration::from_mins(1)));
     assert!(is_flapping(&case.facts()));
     assert!(is_changed(&RecordFacts { switches_uplinks: true, ..case.facts() }));
 }
@@ -185,7 +186,7 @@ fn corrections_do_not_make_the_highest_limit_a_low_one() {
     case.limits.changes_per_hour = usize::MAX;
     case.existing = vec![record("1", "192.0.2.1", OURS)];
     for age in [180, 120, 60] {
-        case.note_replacement("192.0.2.9", "192.0.2.1", NOW.minus(age));
+        case.note_replacement("192.0.2.9", "192.0.2.1", NOW.minus(Duration::from_secs(age)));
     }
     assert!(is_changed(&case.facts()));
 }
@@ -205,7 +206,8 @@ fn only_corrections_to_an_old_address_raise_the_hourly_limit() {
             case.note_replacement("192.0.2.9", &alloc::format!("192.0.2.{host}"), NOW);
         }
 
-        let refusal = reached.map(|limit| SafetyRefusal::Rate { limit, wait: 3600 });
+        let refusal =
+            reached.map(|limit| SafetyRefusal::Rate { limit, wait: Duration::from_hours(1) });
         match refusal.map(UpdateDecision::Block) {
             Some(block) => assert_eq!(decide_record(&case.facts()), RecordDecision::Update(block)),
             None => assert!(is_changed(&case.facts())),
@@ -307,7 +309,10 @@ fn a_refresh_does_not_follow_an_unclear_attempt_that_has_written_the_values() {
     let set = rrset(300, &["192.0.2.7"]);
     let input = DecisionInput {
         observed: ObservedRecords::RrSet(&set),
-        policy: RecordPolicy { refresh_after: Some(3600), ..RecordPolicy::default() },
+        policy: RecordPolicy {
+            refresh_after: Some(Duration::from_hours(1)),
+            ..RecordPolicy::default()
+        },
         ..case.facts().input
     };
     let after = |last_attempt| change(&RecordFacts::new(DecisionInput { last_attempt, ..input }));

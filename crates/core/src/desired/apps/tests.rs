@@ -6,7 +6,7 @@ use alloc::string::ToString;
 use alloc::vec;
 use core::ops::RangeInclusive;
 
-const GRACE: u64 = 600;
+const GRACE: Duration = Duration::from_mins(10);
 
 fn name(text: &str) -> DomainName {
     DomainName::parse(text).expect("a name")
@@ -117,7 +117,7 @@ fn an_unknown_group_keeps_its_names_and_gives_its_apps_time_to_start() {
 
 #[test]
 fn an_ended_app_is_not_deleted_while_its_platform_is_unknown() {
-    for grace in [0, 1, GRACE, 2 * GRACE] {
+    for grace in [Duration::ZERO, Duration::from_secs(1), GRACE, 2 * GRACE] {
         let mut names = AppNames::default();
         let need = |names: &AppNames| names.requests(grace)[&name("web.example.org")].need;
         let note = |names: &mut AppNames, lists: &[AppNameList], minutes: RangeInclusive<u64>| {
@@ -132,14 +132,14 @@ fn an_ended_app_is_not_deleted_while_its_platform_is_unknown() {
         };
         note(&mut names, &[list(&["web.example.org"])], 0..=0);
         note(&mut names, &[list(&[])], 1..=30);
-        assert_eq!(need(&names), AppNeed::Ended, "{grace}");
+        assert_eq!(need(&names), AppNeed::Ended, "{grace:?}");
         let mut restarted = names.clone();
         note(&mut names, &[], 31..=90);
         restarted.note_interruption(grace);
         for names in [&mut names, &mut restarted] {
-            assert_eq!(need(names), AppNeed::Stopped, "{grace}");
+            assert_eq!(need(names), AppNeed::Stopped, "{grace:?}");
             note(names, &[list(&[])], 91..=120);
-            assert_eq!(need(names), AppNeed::Ended, "{grace}");
+            assert_eq!(need(names), AppNeed::Ended, "{grace:?}");
         }
     }
 }
@@ -257,10 +257,13 @@ fn after_a_restart_a_missing_app_has_an_hour_longer() {
         let later = answer(first.process.start.as_deref().expect("a start"), &[DB]);
         repeat_answer(&mut names, &later, 2..=70);
         assert_eq!(need(&names, WEB), Some(AppNeed::Stopped));
-        assert_eq!([WEB, DB].map(|text| names.grace_period(&name(text), GRACE)), [4_200, GRACE]);
         assert_eq!(
-            [0, u64::MAX].map(|grace| names.grace_period(&name(WEB), grace)),
-            [30, u64::MAX]
+            [WEB, DB].map(|text| names.grace_period(&name(text), GRACE)),
+            [Duration::from_mins(70), GRACE]
+        );
+        assert_eq!(
+            [Duration::ZERO, Duration::MAX].map(|grace| names.grace_period(&name(WEB), grace)),
+            [Duration::from_secs(30), Duration::MAX]
         );
         repeat_answer(&mut names, &later, 71..=71);
         assert_eq!(need(&names, WEB), Some(AppNeed::Ended));

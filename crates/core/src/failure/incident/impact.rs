@@ -9,10 +9,11 @@ use crate::Timestamp;
 use crate::desired::DesiredRrSet;
 use crate::failure::incident::{Incident, IncidentEntry};
 use alloc::string::String;
+use core::time::Duration;
 
-/// How many seconds a record must be outdated before a temporary failure causes a further alarm. A
+/// How long a record must be outdated before a temporary failure causes a further alarm. A
 /// connection often returns with a new address, and the first attempt may still fail.
-const ALARM_DELAY: u64 = 5 * 60;
+const ALARM_DELAY: Duration = Duration::from_mins(5);
 
 /// What a failing A or AAAA record contains.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -205,7 +206,7 @@ impl ImpactTracker {
     /// For how many seconds of its current failure the record has certainly been outdated.
     pub fn outdated_seconds(&self, now: Timestamp) -> u64 {
         let certain = self.outdated.filter(|period| period.is_certain);
-        let current = certain.map_or(0, |period| now.since(period.since));
+        let current = certain.map_or(0, |period| now.since(period.since).as_secs());
         self.earlier_seconds.saturating_add(current)
     }
 

@@ -122,7 +122,7 @@ pub struct OutdatedTime {
 impl OutdatedTime {
     /// The length of all periods until this time.
     pub fn seconds(self, now: Timestamp) -> u64 {
-        let current = self.since.map_or(0, |since| now.since(since));
+        let current = self.since.map_or(0, |since| now.since(since).as_secs());
         self.earlier_seconds.saturating_add(current)
     }
 

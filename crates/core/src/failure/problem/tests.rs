@@ -8,7 +8,7 @@ use crate::record::{RecordType, RrSetKey};
 use alloc::format;
 
 const START: Timestamp = Timestamp::from_secs(1_800_000_000);
-const DAY: u64 = 24 * HOUR;
+const DAY: u64 = 24 * HOUR.as_secs();
 const LINE: ProblemKey = ProblemKey::Connection { uplink: None };
 
 fn token() -> ProblemKey {
@@ -35,7 +35,12 @@ fn recover(problems: &mut OpenProblems, label: &str, now: Timestamp) -> Vec<Ende
 /// The times since [`START`], and the hostnames.
 fn describe(ended: &[EndedProblem]) -> Vec<String> {
     let describe = |(_, one): &EndedProblem| {
-        format!("{}..{} {:?}", one.since.since(START), one.last_seen.since(START), one.hostnames)
+        format!(
+            "{}..{} {:?}",
+            one.since.since(START).as_secs(),
+            one.last_seen.since(START).as_secs(),
+            one.hostnames
+        )
     };
     ended.iter().map(describe).collect()
 }
@@ -44,11 +49,11 @@ fn describe(ended: &[EndedProblem]) -> Vec<String> {
 fn the_last_record_to_leave_ends_the_problem_for_its_reason() {
     let mut problems = OpenProblems::default();
     fail(&mut problems, "a", &token(), START);
-    fail(&mut problems, "b", &token(), START.plus(100));
-    assert_eq!(recover(&mut problems, "a", START.plus(200)), []);
+    fail(&mut problems, "b", &token(), START.plus(Duration::from_secs(100)));
+    assert_eq!(recover(&mut problems, "a", START.plus(Duration::from_secs(200))), []);
 
-    problems.leave(&record("b"), |_| true, ProblemEnd::Paused, START.plus(300));
-    let ended = problems.take_ended(START.plus(300));
+    problems.leave(&record("b"), |_| true, ProblemEnd::Paused, START.plus(Duration::from_mins(5)));
+    let ended = problems.take_ended(START.plus(Duration::from_mins(5)));
     assert_eq!(describe(&ended), [r#"0..300 {"a.test", "b.test"}"#]);
     assert_eq!(ended[0].1.end, Some(ProblemEnd::Paused));
     assert_eq!(problems, OpenProblems::default());
@@ -58,10 +63,15 @@ fn the_last_record_to_leave_ends_the_problem_for_its_reason() {
 fn a_brief_problem_leaves_no_entry() {
     let mut problems = OpenProblems::default();
     problems.join(&record("a"), &LINE, ProblemText::default(), START);
-    let age = problems.join(&record("a"), &LINE, ProblemText::default(), START.plus(20));
-    assert_eq!(age, ProblemAge { checks: 2, seconds: 20 });
+    let age = problems.join(
+        &record("a"),
+        &LINE,
+        ProblemText::default(),
+        START.plus(Duration::from_secs(20)),
+    );
+    assert_eq!(age, ProblemAge { checks: 2, duration: Duration::from_secs(20) });
 
-    assert_eq!(recover(&mut problems, "a", START.plus(30)), []);
+    assert_eq!(recover(&mut problems, "a", START.plus(Duration::from_secs(30))), []);
     assert_eq!(problems, OpenProblems::default());
 }
 
@@ -71,20 +81,33 @@ fn with_hidden_outage() -> (OpenProblems, ProblemKey) {
     let mut problems = OpenProblems::default();
     fail(&mut problems, "a", &provider, START);
 
-    problems.hide(&record("a"), |_| true, START.plus(100));
-    problems.join(&record("a"), &LINE, ProblemText::default(), START.plus(100));
-    assert_eq!(problems.take_ended(START.plus(100)), []);
+    problems.hide(&record("a"), |_| true, START.plus(Duration::from_secs(100)));
+    problems.join(
+        &record("a"),
+        &LINE,
+        ProblemText::default(),
+        START.plus(Duration::from_secs(100)),
+    );
+    assert_eq!(problems.take_ended(START.plus(Duration::from_secs(100))), []);
     (problems, provider)
 }
 
 #[test]
 fn a_problem_that_returns_after_a_brief_one_continues() {
     let (mut problems, provider) = with_hidden_outage();
-    problems.hide(&record("a"), |_| true, START.plus(200));
-    problems.join(&record("a"), &provider, ProblemText::default(), START.plus(200));
-    assert_eq!(problems.take_ended(START.plus(200)), []);
+    problems.hide(&record("a"), |_| true, START.plus(Duration::from_secs(200)));
+    problems.join(
+        &record("a"),
+        &provider,
+        ProblemText::default(),
+        START.plus(Duration::from_secs(200)),
+    );
+    assert_eq!(problems.take_ended(START.plus(Duration::from_secs(200))), []);
 
-    assert_eq!(describe(&recover(&mut problems, "a", START.plus(300))), [r#"0..300 {"a.test"}"#]);
+    assert_eq!(
+        describe(&recover(&mut problems, "a", START.plus(Duration::from_mins(5)))),
+        [r#"0..300 {"a.test"}"#]
+    );
     assert_eq!(problems, OpenProblems::default());
 }
 
@@ -92,7 +115,7 @@ fn a_problem_that_returns_after_a_brief_one_continues() {
 fn a_hidden_problem_that_does_not_return_has_ended_when_it_was_hidden() {
     let endings: [fn(&mut OpenProblems, Timestamp) -> Vec<EndedProblem>; 3] = [
         |problems, now| recover(problems, "a", now),
-        |problems, now| problems.split_at_gap(now, now.plus(DAY)),
+        |problems, now| problems.split_at_gap(now, now.plus(Duration::from_hours(24))),
         |problems, now| {
             problems.note_reported(&LINE);
             problems.take_ended(now)
@@ -100,7 +123,7 @@ fn a_hidden_problem_that_does_not_return_has_ended_when_it_was_hidden() {
     ];
 
     for end in endings {
-        let ended = end(&mut with_hidden_outage().0, START.plus(300));
+        let ended = end(&mut with_hidden_outage().0, START.plus(Duration::from_mins(5)));
         assert_eq!(describe(&ended), [r#"0..100 {"a.test"}"#]);
         assert_eq!(ended[0].1.end, Some(ProblemEnd::Resolved));
     }
@@ -113,7 +136,7 @@ fn a_problem_is_not_hidden_if_another_record_has_recovered_from_it() {
         fail(&mut problems, "a", &LINE, START);
         fail(&mut problems, "b", &LINE, START);
 
-        let now = START.plus(100);
+        let now = START.plus(Duration::from_secs(100));
         for label in labels {
             if label == "a" {
                 problems.leave(&record(label), |_| true, ProblemEnd::Resolved, now);
@@ -136,9 +159,9 @@ fn two_jobs_share_a_problem_until_both_have_recovered() {
         saved.merge(&before, &job);
     }
 
-    assert_eq!(recover(&mut saved, "a", START.plus(300)), []);
+    assert_eq!(recover(&mut saved, "a", START.plus(Duration::from_mins(5))), []);
     assert_eq!(
-        describe(&recover(&mut saved, "b", START.plus(600))),
+        describe(&recover(&mut saved, "b", START.plus(Duration::from_mins(10)))),
         [r#"0..600 {"a.test", "b.test"}"#]
     );
 }
@@ -164,14 +187,25 @@ fn the_part_after_a_gap_only_has_an_entry_if_a_check_sees_the_problem_again() {
         let mut problems = OpenProblems::default();
         fail(&mut problems, "a", &token(), START);
 
-        let before = problems.split_at_gap(START.plus(500), START.plus(20_000));
+        let before = problems.split_at_gap(
+            START.plus(Duration::from_secs(500)),
+            START.plus(Duration::from_secs(20_000)),
+        );
         assert_eq!(describe(&before), [r#"0..500 {"a.test"}"#]);
         assert_eq!(before[0].1.end, Some(ProblemEnd::Stopped));
 
         if is_seen_again {
-            problems.join(&record("a"), &token(), ProblemText::default(), START.plus(20_010));
+            problems.join(
+                &record("a"),
+                &token(),
+                ProblemText::default(),
+                START.plus(Duration::from_secs(20_010)),
+            );
         }
-        assert_eq!(describe(&recover(&mut problems, "a", START.plus(20_300))), expected);
+        assert_eq!(
+            describe(&recover(&mut problems, "a", START.plus(Duration::from_secs(20_300)))),
+            expected
+        );
     }
 }
 
@@ -187,12 +221,16 @@ fn a_gap_counts_as_outdated_if_the_checks_before_and_after_it_say_so() {
         };
 
         check(&mut problems, verdicts[0], START);
-        problems.split_at_gap(START, START.plus(DAY));
-        assert_eq!(problems.take_ended(START.plus(DAY)), []);
-        check(&mut problems, verdicts[1], START.plus(DAY));
+        problems.split_at_gap(START, START.plus(Duration::from_hours(24)));
+        assert_eq!(problems.take_ended(START.plus(Duration::from_hours(24))), []);
+        check(&mut problems, verdicts[1], START.plus(Duration::from_hours(24)));
 
         let outdated = problems.get(&token()).expect("it is open").outdated;
-        assert_eq!(outdated.seconds(START.plus(DAY + 60)), expected, "{verdicts:?}");
+        assert_eq!(
+            outdated.seconds(START.plus(Duration::from_secs(DAY + 60))),
+            expected,
+            "{verdicts:?}"
+        );
     }
 }
 
@@ -204,7 +242,10 @@ fn a_problem_of_a_boot_in_1970_starts_when_the_clock_is_set() {
 
     fail(&mut problems, "a", &LINE, START);
     problems.note_earlier_start(&LINE, Timestamp::from_secs(30), 0);
-    assert_eq!(describe(&recover(&mut problems, "a", START.plus(90))), [r#"0..90 {"a.test"}"#]);
+    assert_eq!(
+        describe(&recover(&mut problems, "a", START.plus(Duration::from_secs(90)))),
+        [r#"0..90 {"a.test"}"#]
+    );
 }
 
 #[test]
@@ -215,10 +256,13 @@ fn the_outdated_time_counts_each_second_once_and_ends_with_a_correction() {
     {
         for (label, is_outdated) in ["a", "b"].into_iter().zip(are_outdated) {
             problems.note_outdated(&record(label), is_outdated, false);
-            fail(&mut problems, label, &token(), START.plus(seconds));
+            fail(&mut problems, label, &token(), START.plus(Duration::from_secs(seconds)));
         }
     }
 
     let outdated = problems.get(&token()).expect("it is open").outdated;
-    assert_eq!((outdated.seconds(START.plus(900)), outdated.may_be_shorter), (200, true));
+    assert_eq!(
+        (outdated.seconds(START.plus(Duration::from_mins(15))), outdated.may_be_shorter),
+        (200, true)
+    );
 }

@@ -25,19 +25,19 @@ use core::time::Duration;
 #[cfg(test)]
 mod tests;
 
-const MINUTE: u64 = 60;
-const HOUR: u64 = 60 * MINUTE;
+const MINUTE: Duration = Duration::from_mins(1);
+const HOUR: Duration = Duration::from_hours(1);
 
-/// The longest waits are shorter by this many seconds. After a full hour's wait, an hourly cron job
+/// The longest waits are shorter by this much. After a full hour's wait, an hourly cron job
 /// could start a moment too early, and miss every second attempt.
-const CRON_MARGIN: u64 = 10;
+const CRON_MARGIN: Duration = Duration::from_secs(10);
 
 /// The longest wait that counts as brief: a minute, and a second for rounding.
-const BRIEF_WAIT: u64 = MINUTE + 1;
+const BRIEF_WAIT: Duration = Duration::from_secs(61);
 
 /// When the daemon tries again during an outage, in addition to its checks.
 pub(crate) const OUTAGE_BACKOFF: Backoff =
-    Backoff { first: Duration::from_secs(2), cap: Duration::from_secs(5 * MINUTE) };
+    Backoff { first: Duration::from_secs(2), cap: Duration::from_mins(5) };
 
 /// What a refusal of a write-only provider says about retries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -100,14 +100,16 @@ impl FailureKind {
         }
     }
 
-    /// The shortest and the longest wait in seconds. `None` if there is no end.
-    fn limits(self) -> Option<RangeInclusive<u64>> {
+    /// The shortest and the longest wait. `None` if there is no end.
+    fn limits(self) -> Option<RangeInclusive<Duration>> {
         match self {
             Self::Final => None,
             // With half a day, every schedule that runs at least daily also retries at least daily.
-            Self::LastingRefusal => Some(HOUR..=12 * HOUR - CRON_MARGIN),
-            Self::Refusal | Self::UnknownReply => Some(2 * MINUTE..=HOUR - CRON_MARGIN),
-            Self::Outage => Some(0..=0),
+            Self::LastingRefusal => Some(HOUR..=(12 * HOUR).saturating_sub(CRON_MARGIN)),
+            Self::Refusal | Self::UnknownReply => {
+                Some(2 * MINUTE..=HOUR.saturating_sub(CRON_MARGIN))
+            }
+            Self::Outage => Some(Duration::ZERO..=Duration::ZERO),
         }
     }
 }
@@ -183,7 +185,7 @@ impl FailedAttempt {
         if self.kind == FailureKind::Outage {
             return self.refused_for;
         }
-        self.refused_for.saturating_add(now.since(self.at))
+        self.refused_for.saturating_add(now.since(self.at).as_secs())
     }
 
     /// The wait after it. `None` if it has no end.
@@ -192,8 +194,9 @@ impl FailedAttempt {
     /// So it doubles: 2, 2, 4, 8 minutes and so on after a [`FailureKind::Refusal`].
     pub fn period(&self) -> Option<WaitPeriod> {
         let limits = self.kind.limits()?;
-        let seconds = self.refused_for.clamp(*limits.start(), *limits.end());
-        Some(WaitPeriod { start: self.at, seconds: if self.is_released { 0 } else { seconds } })
+        let length = Duration::from_secs(self.refused_for).clamp(*limits.start(), *limits.end());
+        let length = if self.is_released { Duration::ZERO } else { length };
+        Some(WaitPeriod { start: self.at, length })
     }
 }
 
@@ -203,18 +206,18 @@ pub struct WaitPeriod {
     /// When it began.
     pub start: Timestamp,
     /// Its length.
-    pub seconds: u64,
+    pub length: Duration,
 }
 
 impl WaitPeriod {
     /// When it is over.
     pub fn end(self) -> Timestamp {
-        self.start.plus(self.seconds)
+        self.start.plus(self.length)
     }
 
     /// Whether it applies now. If the clock was set back by more than its length, it has ended.
     pub fn is_running(self, now: Timestamp) -> bool {
-        now.distance(self.start) < self.seconds
+        now.distance(self.start) < self.length
     }
 }
 
@@ -240,8 +243,8 @@ pub enum Wait {
     Timed {
         /// When the wait is over.
         until: Timestamp,
-        /// How many seconds were left when this was decided.
-        seconds: u64,
+        /// How much time was left when this was decided.
+        remaining: Duration,
         /// The most important of the reasons that apply.
         reason: WaitReason,
     },
@@ -280,7 +283,7 @@ impl Wait {
     /// for [`OUTAGE_BACKOFF`]. A provider that keeps asking for a few seconds would otherwise get
     /// thousands of requests in a day.
     pub(crate) fn is_brief(self) -> bool {
-        matches!(self, Self::Timed { seconds, .. } if seconds <= BRIEF_WAIT)
+        matches!(self, Self::Timed { remaining, .. } if remaining <= BRIEF_WAIT)
             && !self.can_be_lifted()
     }
 }
@@ -308,5 +311,5 @@ pub fn decide_wait(facts: &WaitFacts) -> Option<Wait> {
 
     let (reason, _) = *running.first()?;
     let until = running.iter().map(|(_, end)| *end).max()?;
-    Some(Wait::Timed { until, seconds: until.since(facts.now), reason })
+    Some(Wait::Timed { until, remaining: until.since(facts.now), reason })
 }

@@ -7,6 +7,7 @@ use crate::Timestamp;
 use alloc::borrow::ToOwned;
 use alloc::string::String;
 use alloc::vec::Vec;
+use core::time::Duration;
 
 fn refreshed(current: &[&str], expected: &[&str], published: &[String]) -> Option<RrSetPlan> {
     let (set, wanted) = (rrset(300, current), desired(expected));
@@ -15,7 +16,7 @@ fn refreshed(current: &[&str], expected: &[&str], published: &[String]) -> Optio
 
 #[test]
 fn a_refresh_is_due_if_the_last_write_is_old_or_unknown() {
-    let due = |written, now| RefreshState::of(Some(3_600), written, now);
+    let due = |written, now| RefreshState::of(Some(Duration::from_hours(1)), written, now);
     assert_eq!(
         due(Some(Timestamp::from_secs(1_000)), Timestamp::from_secs(4_599)),
         RefreshState::NotDue

@@ -14,14 +14,15 @@ use alloc::borrow::ToOwned;
 use alloc::collections::BTreeMap;
 use alloc::string::String;
 use core::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use core::time::Duration;
 
 #[cfg(test)]
 mod tests;
 
 /// How long a detour must be in use before it may be interrupted, and how long it may then be
-/// interrupted, in seconds.
-const DAY: u64 = 24 * HOUR;
-const HOUR: u64 = 60 * 60;
+/// interrupted.
+const DAY: Duration = Duration::from_hours(24);
+const HOUR: Duration = Duration::from_hours(1);
 
 /// For how many hours two lines are assumed after the last sign of them. Many votes only reach one
 /// by chance.
@@ -209,7 +210,7 @@ impl RouteHistory {
         now: Timestamp,
     ) {
         let Some(usual) = self.0.get_mut(&PathKey::of(path)) else { return };
-        let hour = now.as_secs() / HOUR;
+        let hour = now.as_secs() / HOUR.as_secs();
 
         let last = if was_seen { Some(hour) } else { usual.second_address_hour };
         usual.second_address_hour =

@@ -1,8 +1,8 @@
 //! Tests of when zones are listed, and when hostnames are announced.
 
 use super::{
-    DAY, HOUR, LeftBehindName, MAX_AGE, MAX_WAITING, QUIET_TIME, RecordListKind, UnlistedState,
-    WAIT, ZoneFindings,
+    LeftBehindName, MAX_AGE, MAX_WAITING, QUIET_TIME, RecordListKind, UnlistedState, WAIT,
+    ZoneFindings,
 };
 use crate::Timestamp;
 use crate::address::Family;
@@ -14,6 +14,7 @@ use alloc::collections::BTreeSet;
 use alloc::{format, vec};
 use core::net::{IpAddr, Ipv4Addr};
 use core::ops::Range;
+use core::time::Duration;
 
 const NOW: Timestamp = Timestamp::from_secs(1_800_000_000);
 const OLD: IpAddr = IpAddr::V4(Ipv4Addr::new(203, 0, 113, 5));
@@ -60,19 +61,28 @@ fn list(
 fn each_address_waits_separately_and_a_zone_is_listed_at_most_hourly() {
     let org = zone("example.org");
     let mut unlisted = after_change();
-    replace(&mut unlisted, NEWER, NOW.plus(360));
+    replace(&mut unlisted, NEWER, NOW.plus(Duration::from_mins(6)));
 
-    assert!(!unlisted.is_due(&org, NOW.plus(WAIT - 1)));
+    assert!(!unlisted.is_due(&org, NOW.plus(WAIT.saturating_sub(Duration::from_secs(1)))));
     assert!(unlisted.is_due(&org, NOW.plus(WAIT)));
     assert_eq!(unlisted.sought_addresses(&org, NOW.plus(WAIT)), BTreeSet::from([OLD]));
 
     list(&mut unlisted, "example.org", 0..0, NOW.plus(WAIT));
-    assert!(!unlisted.is_due(&org, NOW.plus(WAIT + HOUR - 1)));
-    assert_eq!(unlisted.sought_addresses(&org, NOW.plus(WAIT + HOUR)), BTreeSet::from([NEWER]));
+    assert!(!unlisted.is_due(
+        &org,
+        NOW.plus((WAIT + Duration::from_hours(1)).saturating_sub(Duration::from_secs(1)))
+    ));
+    assert_eq!(
+        unlisted.sought_addresses(&org, NOW.plus(WAIT + Duration::from_hours(1))),
+        BTreeSet::from([NEWER])
+    );
 
-    list(&mut unlisted, "example.org", 0..0, NOW.plus(WAIT + HOUR));
-    assert!(!unlisted.is_due(&org, NOW.plus(DAY)));
-    assert!(unlisted.is_due(&zone("example.net"), NOW.plus(DAY)), "another job has not looked yet");
+    list(&mut unlisted, "example.org", 0..0, NOW.plus(WAIT + Duration::from_hours(1)));
+    assert!(!unlisted.is_due(&org, NOW.plus(Duration::from_hours(24))));
+    assert!(
+        unlisted.is_due(&zone("example.net"), NOW.plus(Duration::from_hours(24))),
+        "another job has not looked yet"
+    );
 }
 
 #[test]
@@ -80,27 +90,31 @@ fn an_address_waits_a_week_for_a_listing_and_stays_while_a_hostname_has_it() {
     let org = zone("example.org");
     let mut failing = after_change();
     failing.note_attempt(&org, NOW.plus(WAIT));
-    assert!(failing.is_due(&org, NOW.plus(MAX_AGE - 1)));
+    assert!(failing.is_due(&org, NOW.plus(MAX_AGE.saturating_sub(Duration::from_secs(1)))));
     failing.prune(NOW.plus(MAX_AGE + WAIT));
     assert_eq!(failing, UnlistedState::default());
 
     let mut unlisted = after_change();
     for day in 1..40 {
-        assert!(unlisted.is_due(&org, NOW.plus(day * DAY)), "day {day}");
-        let (announced, _) = list(&mut unlisted, "example.org", 0..1, NOW.plus(day * DAY));
+        assert!(unlisted.is_due(&org, NOW.plus(Duration::from_hours(day * 24))), "day {day}");
+        let (announced, _) =
+            list(&mut unlisted, "example.org", 0..1, NOW.plus(Duration::from_hours(day * 24)));
         assert_eq!(announced, usize::from(day == 1), "day {day}");
     }
 }
 
 #[test]
 fn a_hostname_is_announced_again_after_30_days_without_being_found() {
-    for (pause, expected) in [(QUIET_TIME - 1, 0), (QUIET_TIME, 1)] {
+    for (pause, expected) in [(QUIET_TIME.as_secs() - 1, 0), (QUIET_TIME.as_secs(), 1)] {
         let mut unlisted = after_change();
         list(&mut unlisted, "example.org", 0..1, NOW.plus(WAIT));
         unlisted.note_detected(OLD);
         assert_eq!(unlisted.findings().count(), 0, "the address is ours again");
 
-        assert_eq!(list(&mut unlisted, "example.org", 0..1, NOW.plus(WAIT + pause)), (expected, 0));
+        assert_eq!(
+            list(&mut unlisted, "example.org", 0..1, NOW.plus(WAIT + Duration::from_secs(pause))),
+            (expected, 0)
+        );
     }
 }
 
@@ -145,8 +159,14 @@ fn fifty_hostnames_are_saved_for_all_zones_and_the_others_follow_later() {
     assert_eq!(list(&mut unlisted, "example.net", 0..30, NOW.plus(WAIT)), (20, 10));
     assert_eq!(unlisted.findings().map(|(_, found)| found.count()).sum::<usize>(), 60);
 
-    assert_eq!(list(&mut unlisted, "example.org", 0..0, NOW.plus(DAY)), (0, 0));
-    assert_eq!(list(&mut unlisted, "example.net", 0..30, NOW.plus(DAY)), (10, 0));
+    assert_eq!(
+        list(&mut unlisted, "example.org", 0..0, NOW.plus(Duration::from_hours(24))),
+        (0, 0)
+    );
+    assert_eq!(
+        list(&mut unlisted, "example.net", 0..30, NOW.plus(Duration::from_hours(24))),
+        (10, 0)
+    );
 }
 
 #[test]
@@ -165,10 +185,14 @@ fn two_lines_only_drop_the_addresses_that_no_hostname_has() {
 fn only_the_latest_addresses_are_kept() {
     let mut unlisted = UnlistedState::default();
     for number in 0..=u8::MAX {
-        replace(&mut unlisted, [198, 51, 100, number].into(), NOW.plus(u64::from(number)));
+        replace(
+            &mut unlisted,
+            [198, 51, 100, number].into(),
+            NOW.plus(Duration::from_secs(u64::from(number))),
+        );
     }
 
-    unlisted.prune(NOW.plus(HOUR));
+    unlisted.prune(NOW.plus(Duration::from_hours(1)));
     assert_eq!(unlisted.previous_addresses().len(), MAX_WAITING);
     assert!(unlisted.previous_addresses().contains(&[198, 51, 100, u8::MAX].into()));
 }
@@ -186,5 +210,8 @@ fn the_unlisted_state_is_compared_shared_and_merged() {
 
     first.merge(&before, &second);
     assert_eq!(first.unlisted().findings().count(), 2);
-    assert_eq!(list(first.unlisted_mut(), "example.net", 0..1, NOW.plus(DAY)), (0, 0));
+    assert_eq!(
+        list(first.unlisted_mut(), "example.net", 0..1, NOW.plus(Duration::from_hours(24))),
+        (0, 0)
+    );
 }

@@ -135,7 +135,7 @@ fn a_temporary_safety_refusal_is_reported_after_an_hour() {
 fn single_runs_that_only_wait_cause_an_alarm_after_five_minutes() {
     let wait = Wait::Timed {
         until: Timestamp::from_secs(1_001_800),
-        seconds: 1_800,
+        remaining: Duration::from_mins(30),
         reason: WaitReason::Requested,
     };
     let mut incidents = Incidents::default();

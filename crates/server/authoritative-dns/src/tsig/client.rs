@@ -4,6 +4,7 @@ use crate::message::ParsedDnsRequest;
 use crate::name::WireName;
 use crate::tsig::{TsigHmacKey, TsigRdata, TsigSigner};
 use dynflare_core::Timestamp;
+use std::time::Duration;
 
 /// Signs a request by adding its TSIG record. Returns the signature, which is needed to verify the
 /// answer.
@@ -33,7 +34,7 @@ pub(crate) fn has_valid_signature(
         return false;
     }
     fields.is_signed(key, mac, &answer, record)
-        && now.distance(fields.time) <= u64::from(fields.fudge)
+        && now.distance(fields.time) <= Duration::from_secs(fields.fudge.into())
 }
 
 #[cfg(test)]
@@ -113,7 +114,10 @@ mod tests {
         assert!(!has_valid_signature(&key, &mac, &answer, NOW), "not signed");
         signing.sign(&mut answer, 0);
         assert!(has_valid_signature(&key, &mac, &answer, NOW));
-        assert!(!has_valid_signature(&key, &mac, &answer, NOW.plus(301)), "too late");
+        assert!(
+            !has_valid_signature(&key, &mac, &answer, NOW.plus(Duration::from_secs(301))),
+            "too late"
+        );
         assert!(!has_valid_signature(&self::key(b"other"), &mac, &answer, NOW), "another secret");
         assert!(
             !has_valid_signature(&key, &mac[1..], &answer, NOW),

@@ -337,5 +337,5 @@ pub(super) fn failure_event(
 }
 
 fn rounded(duration: Duration) -> String {
-    format_rounded_duration(duration.as_secs())
+    format_rounded_duration(duration)
 }

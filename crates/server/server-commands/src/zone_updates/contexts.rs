@@ -6,6 +6,7 @@ use dynflare_config::Settings;
 use dynflare_config::serve::{ServeSettings, ZoneBackend};
 use dynflare_core::decision::safety::SafetyLimits;
 use dynflare_core::saved_state::SavedState;
+use dynflare_core::whole_seconds;
 use dynflare_ddns_server::server::ZoneWriterInputs;
 use dynflare_provider::Adapter;
 use dynflare_round_setup::{detection_setup, network, open};
@@ -47,8 +48,10 @@ impl UpdateDispatcher {
         let mut detection = detection_setup(settings, &network, &SavedState::default());
         // No sources are needed, because clients send their addresses.
         detection.sources = Vec::new().into();
-        let limits =
-            SafetyLimits { flap_window: serve.flap_window.value.as_secs(), ..settings.limits() };
+        let limits = SafetyLimits {
+            flap_window: whole_seconds(serve.flap_window.value),
+            ..settings.limits()
+        };
         let mut zones = BTreeMap::new();
         for (name, zone) in &serve.zones {
             let (account, ttl, local_zone) = match (&zone.provider, &reader) {

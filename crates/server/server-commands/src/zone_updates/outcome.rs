@@ -99,9 +99,9 @@ pub(super) fn to_write_outcome(event: &RecordEvent) -> WriteOutcome {
         RecordOutcome::Guarded(refusal) => safety_outcome(refusal, event),
         RecordOutcome::Failed(fault, _) | RecordOutcome::Unconfirmed(fault) => {
             let mut reason = retry_reason(fault, event.existing.is_some());
-            if let Some(Wait::Timed { seconds, .. }) = event.retry.wait {
+            if let Some(Wait::Timed { remaining, .. }) = event.retry.wait {
                 // A round sends nothing to a write-only provider before that.
-                reason.min_wait = Some(Duration::from_secs(seconds));
+                reason.min_wait = Some(remaining);
             }
             WriteOutcome::Retry(reason)
         }
@@ -182,7 +182,7 @@ mod tests {
         );
         event.retry.wait = Some(Wait::Timed {
             until: Timestamp::from_secs(1_120),
-            seconds: 120,
+            remaining: Duration::from_mins(2),
             reason: WaitReason::Failure,
         });
 

@@ -121,7 +121,7 @@ fn context(provider: &Arc<Held>) -> ZoneContext {
         owner: OwnerMark::unnamed(),
         limits: SafetyLimits {
             allow: vec!["203.0.113.0/24".parse().expect("a prefix")],
-            flap_window: 60,
+            flap_window: Duration::from_mins(1),
             ..SafetyLimits::default()
         },
         audit_interval: Duration::from_secs(3600),

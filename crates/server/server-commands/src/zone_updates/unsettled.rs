@@ -15,17 +15,18 @@
 use crate::zone_updates::outcome::WriteOutcome;
 use dynflare_core::Timestamp;
 use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::whole_seconds;
 use dynflare_ddns_server::update::handler::UpdateOutcome;
 use serde::{Deserialize, Serialize};
 use std::net::IpAddr;
 use std::time::Duration;
 
-/// The seconds within which a provider usually applies a write, if it does. Longer than the time
+/// The time within which a provider usually applies a write, if it does. Longer than the time
 /// limits of all adapters.
-const USUAL_DELAY: u64 = 60;
+const USUAL_DELAY: Duration = Duration::from_mins(1);
 
-/// The seconds after which a write is assumed to have no effect any more.
-const MAX_DELAY: u64 = 60 * 60;
+/// The time after which a write is assumed to have no effect any more.
+const MAX_DELAY: Duration = Duration::from_hours(1);
 
 /// The maximum number of values that are remembered for a record.
 const MAX_VALUES: usize = 32;
@@ -94,7 +95,7 @@ impl UnsettledWrites {
 
     /// How long to wait for the next check. A late write is most likely at the beginning.
     pub(super) fn next_check(&self, now: Timestamp) -> Duration {
-        Duration::from_secs((now.distance(self.since) / 2).clamp(1, USUAL_DELAY))
+        whole_seconds(now.distance(self.since) / 2).clamp(Duration::from_secs(1), USUAL_DELAY)
     }
 }
 
@@ -114,7 +115,11 @@ mod tests {
         let is_acknowledged = |last, found: UpdateOutcome, age| {
             let mut outcome = WriteOutcome::Done(found);
             let writes = UnsettledWrites::add(None, address(1), START);
-            assert!(writes.after_round(address(last), &mut outcome, START.plus(age)).is_some());
+            assert!(
+                writes
+                    .after_round(address(last), &mut outcome, START.plus(Duration::from_secs(age)))
+                    .is_some()
+            );
             matches!(outcome, WriteOutcome::Done(_))
         };
         assert!(is_acknowledged(1, UpdateOutcome::Unchanged, 0), "a late write changes nothing");
@@ -131,8 +136,8 @@ mod tests {
         let mut now = START;
         let mut ages = Vec::new();
         while let Some(open) = writes {
-            now = now.plus(open.next_check(now).as_secs());
-            ages.push(now.since(START));
+            now = now.plus(open.next_check(now));
+            ages.push(now.since(START).as_secs());
             writes = open.after_round(
                 address(1),
                 &mut WriteOutcome::Done(UpdateOutcome::Unchanged),

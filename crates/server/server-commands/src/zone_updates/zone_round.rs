@@ -22,6 +22,7 @@ use dynflare_engine::state::StateHandle;
 use dynflare_provider::Adapter;
 use dynflare_report::event::{RecordEvent, RecordOutcome};
 use std::sync::Arc;
+use std::time::Duration;
 
 /// An update, and the earlier writes that may still change its record.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -50,7 +51,7 @@ pub(super) struct ZoneRound<'t> {
 }
 
 /// How long changes of a local zone are remembered. The safety checks only need the last hour.
-const HOUR: u64 = 60 * 60;
+const HOUR: Duration = Duration::from_hours(1);
 
 impl ZoneRound<'_> {
     /// Runs the round, and saves the state.
@@ -221,9 +222,9 @@ impl ZoneRound<'_> {
             // period.
             policy: RecordPolicy {
                 on_no_address: CleanupPolicy::Delete,
-                grace: 0,
+                grace: Duration::ZERO,
                 on_stop: CleanupPolicy::Keep,
-                refresh_after: needs_refresh.then_some(0),
+                refresh_after: needs_refresh.then_some(Duration::ZERO),
             },
         }
     }

@@ -93,7 +93,7 @@ impl<'a> ScratchRecord<'a> {
             text: None,
             policy: RecordPolicy {
                 on_no_address: CleanupPolicy::Delete,
-                grace: 0,
+                grace: Duration::ZERO,
                 ..RecordPolicy::default()
             },
             ..configured.clone()

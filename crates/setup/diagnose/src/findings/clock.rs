@@ -9,16 +9,17 @@ use dynflare_messages::clean::Cleaner;
 use dynflare_net::text::suggest::quoted_list;
 use dynflare_net::time::http_date;
 use dynflare_report::words::{format_rounded_duration, pluralize};
+use std::time::Duration;
 
 /// The maximum difference between clocks that agree, in seconds. A response can take this long.
 const MAX_SPREAD: i64 = 30;
 
-/// The difference from which a clock is wrong, in seconds. TSIG allows the same difference (RFC
+/// The difference from which a clock is wrong. TSIG allows the same difference (RFC
 /// 8945 §10).
-const MAX_SKEW: u64 = 300;
+const MAX_SKEW: Duration = Duration::from_mins(5);
 
-/// The difference from which everything with a limited validity fails, in seconds: a day.
-const MAX_TLS_SKEW: u64 = 86_400;
+/// The difference from which everything with a limited validity fails: a day.
+const MAX_TLS_SKEW: Duration = Duration::from_hours(24);
 
 const SYNC_HINT: &str = "set the clock, and enable time synchronization (NTP), for example with \
                          systemd-timesyncd or chrony";
@@ -59,7 +60,7 @@ pub fn judge(
 
     let mut findings = Vec::new();
     for (server, offset) in wrong {
-        let error = format_rounded_duration(offset.abs_diff(median));
+        let error = format_rounded_duration(Duration::from_secs(offset.abs_diff(median)));
         let finding = Finding::note(
             Clock,
             format!("the clock of {} is wrong by {error}", cleaner.excerpt(server)),
@@ -73,8 +74,8 @@ pub fn judge(
 /// The finding if the clocks of this many servers are `offset` seconds ahead of this machine's.
 fn judge_offset(offset: i64, server_count: usize, signed_accounts: &[&str]) -> Finding {
     let servers = pluralize(server_count, "server");
-    let skew = offset.unsigned_abs();
-    if skew <= MAX_SPREAD.unsigned_abs() {
+    let skew = Duration::from_secs(offset.unsigned_abs());
+    if skew.as_secs() <= MAX_SPREAD.unsigned_abs() {
         return Finding::ok(Clock, format!("this machine's clock agrees with that of {servers}"));
     }
 
@@ -84,8 +85,8 @@ fn judge_offset(offset: i64, server_count: usize, signed_accounts: &[&str]) -> F
         format_rounded_duration(skew)
     );
     let finding = match skew {
-        ..MAX_SKEW => Finding::note(Clock, difference),
-        MAX_TLS_SKEW.. => {
+        _ if skew < MAX_SKEW => Finding::note(Clock, difference),
+        _ if skew >= MAX_TLS_SKEW => {
             Finding::error(Clock, difference + ": certificates look expired or not yet valid")
         }
         _ if signed_accounts.is_empty() => Finding::warning(Clock, difference),

@@ -254,6 +254,7 @@ mod tests {
     use super::super::tests::level_and_message as of_findings;
     use super::*;
     use dynflare_core::fault::FaultClass;
+    use std::time::Duration;
 
     const NOW: Timestamp = Timestamp::from_secs(1_795_000_000);
 
@@ -335,12 +336,12 @@ mod tests {
                 "`cf`: the token is accepted; it has access to example.org",
             ),
             (
-                token(Ok(good(Some(NOW.plus(14 * 86_400)))), zones()),
+                token(Ok(good(Some(NOW.plus(Duration::from_hours(14 * 24))))), zones()),
                 ProblemLevel::Ok,
                 "`cf`: the token is valid until 2026-12-02 11:06 UTC; it has access to example.org",
             ),
             (
-                token(Ok(good(Some(NOW.plus(3 * 86_400)))), zones()),
+                token(Ok(good(Some(NOW.plus(Duration::from_hours(3 * 24))))), zones()),
                 ProblemLevel::Warning,
                 "`cf`: the token expires in 3 days, on 2026-11-21 11:06 UTC",
             ),
@@ -361,7 +362,10 @@ mod tests {
             ),
             (
                 token(
-                    Ok(CredentialValidity::Valid { from: Some(NOW.plus(60)), until: None }),
+                    Ok(CredentialValidity::Valid {
+                        from: Some(NOW.plus(Duration::from_mins(1))),
+                        until: None,
+                    }),
                     zones(),
                 ),
                 ProblemLevel::Error,

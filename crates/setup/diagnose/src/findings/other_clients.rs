@@ -12,12 +12,13 @@ use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::time_format::format_ago;
 use dynflare_report::words::{pluralize, values};
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
-/// The examined period of the history, in seconds: a week.
-const WEEK: u64 = 7 * 86_400;
+/// The examined period of the history: a week.
+const WEEK: Duration = Duration::from_hours(7 * 24);
 
-/// The period in which alternating addresses are counted, in seconds: a day.
-const DAY: u64 = 86_400;
+/// The period in which alternating addresses are counted: a day.
+const DAY: Duration = Duration::from_hours(24);
 
 /// The number of changes per day between two values that causes a warning.
 const MIN_ALTERNATIONS: usize = 4;
@@ -170,7 +171,11 @@ mod tests {
         let history_event = changes.iter().rev().zip(1..).map(|((from, to), hours)| {
             let from = (*from != "?").then(|| words(from));
             let details = HistoryEventDetails::Changed { from, to: words(to) };
-            HistoryEvent::new(NOW.minus(hours * 3600), event().identity(), details)
+            HistoryEvent::new(
+                NOW.minus(Duration::from_secs(hours * 3600)),
+                event().identity(),
+                details,
+            )
         });
         let mut history: Vec<HistoryEvent> = history_event.collect();
         history.reverse();

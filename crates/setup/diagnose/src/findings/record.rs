@@ -305,6 +305,7 @@ mod tests {
     use dynflare_core::plan::{ObservedValue, PlanRefusal, RecordChange};
     use dynflare_core::record::{Record, RecordAttributes, RecordType, RrSetKey};
     use dynflare_report::event::{ApplyProgress, Steps};
+    use std::time::Duration;
 
     fn key(rtype: RecordType) -> RrSetKey {
         RrSetKey { name: DomainName::parse("home.example.org").expect("a name"), rtype }
@@ -357,7 +358,7 @@ mod tests {
                 "skipped (no source in `pool` supports IPv4)",
             ),
             (
-                RecordOutcome::Grace(Family::V4, 60),
+                RecordOutcome::Grace(Family::V4, Duration::from_mins(1)),
                 ProblemLevel::Note,
                 "this machine has no IPv4 address; the record will be deleted in 60 seconds \
                  unless an address appears",

@@ -13,6 +13,7 @@ use dynflare_messages::step::{HintStep, current_list};
 use dynflare_net::connection::port_probe::PortProtocol;
 use dynflare_report::words::{format_rounded_duration, join_and, tunnel_hint};
 use std::net::IpAddr;
+use std::time::Duration;
 
 /// The ports that Cloudflare's proxy passes, for HTTP and for HTTPS
 /// (<https://developers.cloudflare.com/fundamentals/reference/network-ports/>).
@@ -258,7 +259,7 @@ fn judge_resolver(facts: &VisitorFacts) -> LinkOutcome {
     }
 
     // A resolver rounds the remaining time down.
-    let time = format_rounded_duration(answer.ttl.max(1).into());
+    let time = format_rounded_duration(Duration::from_secs(answer.ttl.max(1).into()));
     let fix = if answer.addresses.is_empty() {
         format!(
             "wait {time}; if that does not help, exempt the hostname from your router's DNS rebind \

@@ -11,6 +11,7 @@ use dynflare_messages::duration::format_rounded_duration;
 use dynflare_round_setup::{self as round_setup, RoundSetup};
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::time::Instant;
 
 impl PreparedEdit {
@@ -155,8 +156,10 @@ fn replace_retries_with_hints(events: &mut [RecordEvent]) {
             &mut event.outcome
             && let Some(wait) = fault.retry_after.take()
         {
-            fault.hint =
-                Some(format!("try again in {}", format_rounded_duration(wait.as_secs().max(1))));
+            fault.hint = Some(format!(
+                "try again in {}",
+                format_rounded_duration(wait.max(Duration::from_secs(1)))
+            ));
         }
     }
 }

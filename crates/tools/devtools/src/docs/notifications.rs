@@ -12,6 +12,7 @@ use dynflare_notify::NotificationMessage;
 use dynflare_notify::program::VARIABLES;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, StoredBallot};
 use dynflare_report::status::FailureImpact;
+use std::time::Duration;
 
 /// 2026-11-23 08:00 UTC.
 const EXAMPLE_TIME: Timestamp = Timestamp::from_secs(1_795_420_800);
@@ -255,7 +256,7 @@ fn news(details: HistoryEventDetails) -> HistoryEvent {
         name: "home.example.org".into(),
         rtype: "A".into(),
     };
-    HistoryEvent::new(EXAMPLE_TIME.plus(3 * 3600), Some(record), details)
+    HistoryEvent::new(EXAMPLE_TIME.plus(Duration::from_hours(3)), Some(record), details)
 }
 
 fn examples() -> Vec<HistoryEvent> {

@@ -24,30 +24,35 @@ fn times(text: &str, zone: &str) -> CronSchedule {
 
 /// The occurrences within a time span after `from`, relative to it.
 fn within(times: &CronSchedule, from: Timestamp, span: u64) -> Vec<u64> {
-    let next = |at: &Timestamp| times.next(*at).filter(|next| *next <= from.plus(span));
-    std::iter::successors(next(&from), next).map(|at| at.since(from)).collect()
+    let next = |at: &Timestamp| {
+        times.next(*at).filter(|next| *next <= from.plus(Duration::from_secs(span)))
+    };
+    std::iter::successors(next(&from), next).map(|at| at.since(from).as_secs()).collect()
 }
 
 #[test]
 fn every_five_minutes_occurs_on_the_five_minutes_and_always_later() {
     let times = times("*/5 * * * *", "UTC");
-    assert_eq!(within(&times, SPRING.plus(1), HOUR).len(), 12);
-    assert_eq!(times.next(SPRING), Some(SPRING.plus(5 * MINUTE)));
-    assert_eq!(times.next(SPRING.plus(5 * MINUTE).minus(1)), Some(SPRING.plus(5 * MINUTE)));
+    assert_eq!(within(&times, SPRING.plus(Duration::from_secs(1)), HOUR).len(), 12);
+    assert_eq!(times.next(SPRING), Some(SPRING.plus(Duration::from_mins(5))));
+    assert_eq!(
+        times.next(SPRING.plus(Duration::from_mins(5)).minus(Duration::from_secs(1))),
+        Some(SPRING.plus(Duration::from_mins(5)))
+    );
 }
 
 #[test]
 fn a_time_skipped_in_spring_is_moved_to_the_clock_change() {
     // 02:30 does not exist on March 29. It exists on the days before and after.
     let times = times("30 2 * * *", BERLIN);
-    let start = SPRING.minus(DAY);
+    let start = SPRING.minus(Duration::from_hours(24));
     assert_eq!(within(&times, start, 3 * DAY), [HOUR + HOUR / 2, DAY + HOUR, 2 * DAY + HOUR / 2]);
 }
 
 #[test]
 fn a_time_repeated_in_autumn_only_occurs_once() {
     let times = times("30 2 * * *", BERLIN);
-    let start = AUTUMN.minus(DAY);
+    let start = AUTUMN.minus(Duration::from_hours(24));
     // 02:30 is 00:30 UTC in summer and 01:30 UTC in winter.
     assert_eq!(
         within(&times, start, 3 * DAY),
@@ -59,7 +64,7 @@ fn a_time_repeated_in_autumn_only_occurs_once() {
 fn a_minute_interval_continues_through_clock_changes() {
     let times = times("*/15 * * * *", BERLIN);
     for change in [SPRING, AUTUMN] {
-        let found = within(&times, change.minus(HOUR), 5 * HOUR);
+        let found = within(&times, change.minus(Duration::from_hours(1)), 5 * HOUR);
         let expected: Vec<u64> = (1..=20).map(|quarter| quarter * 15 * MINUTE).collect();
         assert_eq!(found, expected);
     }
@@ -74,7 +79,7 @@ fn finds_a_time_zone_by_name() {
 
     let zone = ScheduleTimeZone::parse("Europe/Berlin").expect("a time zone");
     let by_name = CronSchedule::parse("30 2 * * *", &zone).expect("an expression");
-    for start in [SPRING.minus(DAY), AUTUMN.minus(DAY)] {
+    for start in [SPRING.minus(Duration::from_hours(24)), AUTUMN.minus(Duration::from_hours(24))] {
         assert_eq!(
             within(&by_name, start, 3 * DAY),
             within(&times("30 2 * * *", BERLIN), start, 3 * DAY)

@@ -7,6 +7,8 @@ use dynflare_core::fault::Fault;
 use dynflare_core::quorum::breaker::{
     BreakerState, PATIENCE, SourceBreakers, SourceRequestOutcome,
 };
+use dynflare_core::whole_seconds;
+use std::time::Duration;
 
 /// A source whose circuit breaker has opened in this round.
 #[derive(Debug)]
@@ -15,8 +17,8 @@ pub struct OpenBreaker {
     pub source: String,
     /// The address family.
     pub family: Family,
-    /// For how many seconds the source is asked last.
-    pub pause_seconds: u64,
+    /// For how long the source is asked last.
+    pub pause: Duration,
     /// The last failure.
     pub fault: Fault,
 }
@@ -39,7 +41,7 @@ pub(crate) fn note(
             }
             Ok(_) => SourceRequestOutcome::Answered,
             Err(failure) => match failure.fault.retry_after {
-                Some(wait) => SourceRequestOutcome::AskedForRest(wait.as_secs()),
+                Some(wait) => SourceRequestOutcome::AskedForRest(whole_seconds(wait)),
                 None if any_answered && !failure.no_route => SourceRequestOutcome::Failed,
                 None => continue,
             },
@@ -58,8 +60,8 @@ pub(crate) fn note(
         {
             let source = id.clone();
             let fault = failure.fault.clone();
-            let pause_seconds = until.since(now);
-            opened.push(OpenBreaker { source, family, pause_seconds, fault });
+            let pause = until.since(now);
+            opened.push(OpenBreaker { source, family, pause, fault });
         }
     }
 

@@ -13,8 +13,10 @@ use dynflare_core::quorum::uplink::{
 };
 use dynflare_core::quorum::{Opinion, QuorumOutcome};
 use dynflare_core::saved_state::SavedState;
+use dynflare_core::whole_seconds;
 use std::net::IpAddr;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// The known addresses for a record, and their origin.
 #[derive(Clone)]
@@ -272,7 +274,7 @@ impl UplinkSelector<'_> {
                 .detection
                 .uplinks
                 .get(name)
-                .map_or(0, |uplink| uplink.hold_down.as_secs()),
+                .map_or(Duration::ZERO, |uplink| whole_seconds(uplink.hold_down)),
         };
         let candidates: Vec<UplinkCandidate> = names.iter().map(candidate).collect();
 

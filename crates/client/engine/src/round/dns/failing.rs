@@ -12,10 +12,11 @@ use dynflare_core::saved_state::DnsLook;
 use dynflare_core::saved_state::dns_finding::DnsAnswers;
 use itertools::Itertools as _;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 use tokio::time::Instant;
 
-/// How many seconds are between two looks. It leaves room for the next check within the hour.
-const LOOK_INTERVAL: u64 = 50 * 60;
+/// The time between two looks. It leaves room for the next check within the hour.
+const LOOK_INTERVAL: Duration = Duration::from_mins(50);
 
 /// Looks up the failing records of a group whose turn it is, and saves what DNS shows.
 pub(crate) async fn look_at_failing(events: &mut RecordEvents<'_>) {

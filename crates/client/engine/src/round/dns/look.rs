@@ -13,6 +13,7 @@ use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::saved_state::dns_finding::{DnsAnswers, DnsObstacle};
 use dynflare_core::saved_state::dns_state::DnsState;
+use dynflare_core::whole_seconds;
 use dynflare_provider::Adapter;
 use futures_util::future::join_all;
 use std::collections::BTreeMap;
@@ -173,14 +174,14 @@ impl RoundRecord<'_> {
 
     /// The unusually long time that a provider may need for new values. A repeat does not start it
     /// again, because a lost name would count as healthy meanwhile.
-    fn publication_time(self, state: &SavedState) -> Option<u64> {
+    fn publication_time(self, state: &SavedState) -> Option<Duration> {
         let Adapter::Push(adapter) = self.adapter() else { return None };
-        let seconds = adapter.publication_time()?.as_secs();
+        let time = whole_seconds(adapter.publication_time()?);
 
         let key = self.account_rrset_key();
         let changed = state.changes(&key).iter().rfind(|change| !change.to.is_empty())?.at;
         let is_last_write = state.last_written(&key) == Some(changed);
-        (is_last_write || changed.distance(self.now()) < seconds).then_some(seconds)
+        (is_last_write || changed.distance(self.now()) < time).then_some(time)
     }
 }
 

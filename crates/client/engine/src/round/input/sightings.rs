@@ -8,10 +8,11 @@ use dynflare_core::saved_state::dns_finding::{DnsAnswers, DnsObstacle};
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// How often in an hour name servers can make the daemon read a record that then needs no change.
 const MAX_READS: usize = 3;
-pub(crate) const HOUR: u64 = 60 * 60;
+pub(crate) const HOUR: Duration = Duration::from_hours(1);
 
 /// What the name servers have returned for each record since it was last changed.
 pub type DnsSightings = Arc<Mutex<BTreeMap<AccountRrSetKey, DnsSighting>>>;
@@ -124,16 +125,16 @@ mod tests {
         let expected = ExpectedAnswer { desired: &desired, unmanaged: &[], is_proxied: false };
 
         let mut sighting = DnsSighting::default();
-        let reads = [(1, 0), (1, 1), (2, 2), (3, 3), (4, 4), (4, HOUR), (4, 2 * HOUR)].map(
-            |(host, now)| {
-                let answer = RrSet {
-                    key: key.clone(),
-                    values: vec![format!("192.0.2.{host}")],
-                    ttl: Some(60),
-                };
-                sighting.note(&Ok(vec![answer]), &expected, Timestamp::from_secs(now))
-            },
-        );
+        let reads =
+            [(1, 0), (1, 1), (2, 2), (3, 3), (4, 4), (4, HOUR.as_secs()), (4, 2 * HOUR.as_secs())]
+                .map(|(host, now)| {
+                    let answer = RrSet {
+                        key: key.clone(),
+                        values: vec![format!("192.0.2.{host}")],
+                        ttl: Some(60),
+                    };
+                    sighting.note(&Ok(vec![answer]), &expected, Timestamp::from_secs(now))
+                });
         assert_eq!(reads, [true, false, true, true, false, true, false]);
     }
 }

@@ -43,7 +43,8 @@ impl UnsavedFailures {
         if let Some(fault @ Fault { retry_after: Some(wait), .. }) = event.outcome.fault() {
             // Rounds up the wait and the current time, because the adapter counts milliseconds.
             let seconds = wait.as_secs().saturating_add(u64::from(wait.subsec_nanos() > 0) + 1);
-            self.note_requested_wait(&key.account, WaitPeriod { start: now, seconds }, fault);
+            let period = WaitPeriod { start: now, length: Duration::from_secs(seconds) };
+            self.note_requested_wait(&key.account, period, fault);
 
             // The provider's wait replaces Dynflare's own.
             kind = FailureKind::Outage;
@@ -110,10 +111,9 @@ impl UnsavedFailures {
         event: impl FnOnce(RecordOutcome) -> RecordEvent,
     ) -> Option<RecordEvent> {
         let wait = self.wait(key, values, now)?;
-        let event = if let Wait::Timed { reason: WaitReason::Requested, seconds, .. } = wait {
-            let fault = self.by_account[&key.account].1.clone();
-            let remaining = Some(Duration::from_secs(seconds));
-            event(RecordOutcome::Failed(fault.with_retry_after(remaining), ApplyProgress::Nothing))
+        let event = if let Wait::Timed { reason: WaitReason::Requested, remaining, .. } = wait {
+            let fault = self.by_account[&key.account].1.clone().with_retry_after(Some(remaining));
+            event(RecordOutcome::Failed(fault, ApplyProgress::Nothing))
         } else {
             let report = self.by_record[key].1.clone();
             let mut event = event(report.outcome);

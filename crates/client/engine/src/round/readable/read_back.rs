@@ -12,9 +12,14 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// The seconds before each further read. Together, they exceed the 30 seconds that Tencent Cloud
+/// The waits before each further read. Together, they exceed the 30 seconds that Tencent Cloud
 /// documents for its lists.
-const READ_INTERVALS: [u64; 4] = [2, 4, 10, 20];
+const READ_INTERVALS: [Duration; 4] = [
+    Duration::from_secs(2),
+    Duration::from_secs(4),
+    Duration::from_secs(10),
+    Duration::from_secs(20),
+];
 
 /// Whether a record needs values, and had none when it was read.
 pub(super) fn is_missing(listing: &ExistingRecords, target: &RecordTarget) -> bool {
@@ -67,9 +72,9 @@ async fn wait_until_listed(zone: &ReadableZone<'_>, records: &mut Vec<RoundRecor
     }
     context.round.state.save().await;
 
-    for seconds in READ_INTERVALS {
+    for interval in READ_INTERVALS {
         let interrupt = context.round.interrupt.wait();
-        if records.is_empty() || timeout(Duration::from_secs(seconds), interrupt).await.is_ok() {
+        if records.is_empty() || timeout(interval, interrupt).await.is_ok() {
             return;
         }
 

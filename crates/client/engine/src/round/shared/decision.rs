@@ -94,11 +94,11 @@ pub(crate) fn event_without_write(target: RecordTarget, decision: UpdateDecision
         UpdateDecision::Change(change) => {
             (RecordOutcome::Pending(change.steps, change.effect), change.notes)
         }
-        UpdateDecision::DeleteLater(seconds) => {
+        UpdateDecision::DeleteLater(remaining) => {
             let family = target
                 .absent
                 .expect("invariant: only records without an address are deleted later");
-            (RecordOutcome::Grace(family, seconds), Vec::new())
+            (RecordOutcome::Grace(family, remaining), Vec::new())
         }
         UpdateDecision::Refuse(refusal) => (RecordOutcome::Refused(refusal), Vec::new()),
         UpdateDecision::Block(refusal) => (RecordOutcome::Guarded(refusal), Vec::new()),

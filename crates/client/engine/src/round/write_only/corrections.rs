@@ -39,7 +39,7 @@ pub(super) fn find<'a>(
 
         if should_force(record, event, seen) {
             let wait = record.dns_state().forced_repeat_wait(record.now());
-            if wait == 0 {
+            if wait.is_zero() {
                 input.forced.insert(record);
             } else {
                 event.provider.note_repeat_obstacle(RepeatObstacle::RecentlyForced(wait));

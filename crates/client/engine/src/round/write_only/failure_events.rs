@@ -11,7 +11,6 @@ use dynflare_core::failure::suspension::waits::{FailureKind, RefusalKind, Wait, 
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_net::time::http_date;
-use std::time::Duration;
 
 /// The event of a record for which nothing is sent now. Without a `wait`, it is held back because
 /// of its last failure.
@@ -24,7 +23,8 @@ pub(super) fn held_event(target: &PushTarget, wait: Option<Wait>) -> RecordEvent
     };
 
     let forced_wait = record.dns_state().forced_repeat_wait(account.now());
-    if account.round().is_forced && forced_wait > 0 && wait.is_some_and(Wait::can_be_lifted) {
+    if account.round().is_forced && !forced_wait.is_zero() && wait.is_some_and(Wait::can_be_lifted)
+    {
         event.provider.note_repeat_obstacle(RepeatObstacle::RecentlyForced(forced_wait));
     }
     event.retry.was_held = true;
@@ -38,7 +38,7 @@ fn requested_fault(PushTarget { account, record, .. }: &PushTarget) -> Fault {
     let reply = reply.expect("invariant: it has named a wait");
 
     let remaining = reply.until.map(|until| until.since(account.now()));
-    dated_fault(reply.fault(), reply.since).with_retry_after(remaining.map(Duration::from_secs))
+    dated_fault(reply.fault(), reply.since).with_retry_after(remaining)
 }
 
 /// Reports an update that would come too soon after the previous one.
@@ -50,10 +50,10 @@ fn interval_fault(target: &PushTarget) -> Fault {
     let what = format!(
         "the last update was {} s ago, but the provider requires {} s between two updates; \
          nothing was sent",
-        account.now().since(interval.start),
-        interval.seconds
+        account.now().since(interval.start).as_secs(),
+        interval.length.as_secs()
     );
-    let remaining = Duration::from_secs(interval.end().since(account.now()));
+    let remaining = interval.end().since(account.now());
     Fault::new(FaultClass::RateLimited, what).with_retry_after(Some(remaining))
 }
 

@@ -21,6 +21,7 @@ use dynflare_core::Timestamp;
 use dynflare_core::record::{AccountRrSetKey, RrSet, RrSetKey};
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::saved_state::dns_finding::{DnsAnswers, DnsFinding};
+use dynflare_core::whole_seconds;
 use dynflare_provider::push::{OmittedFamily, PushAdapter};
 pub(super) use guards::follows_provider;
 use guards::{LookFacts, SentValues};
@@ -208,7 +209,7 @@ fn saved_facts(
 ) -> LookFacts {
     LookFacts {
         last_request: state.last_push(key).map(|push| push.at).max(state.last_written(key)),
-        publication_time: adapter.publication_time().unwrap_or_default().as_secs(),
+        publication_time: whole_seconds(adapter.publication_time().unwrap_or_default()),
         has_never_appeared: state.push_repeats(key).without_effect > 0
             && !state.dns_state(key).is_proven(),
         can_see_witness: true,

@@ -20,6 +20,7 @@ use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::{FailedUpdate, FailureSubject, SavedState};
 use dynflare_provider::push::{PushUpdateError, ReplyScope};
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 /// Saves the failures among the results of these updates.
 pub(super) fn note_failures(
@@ -50,8 +51,8 @@ fn note_other_failure(failed: &FailedPush, state: &mut SavedState) {
     if let Some(wait) = failed.error.requested_wait() {
         let scope = failed.scope();
         let context = failed.push.target.account.context;
-        let since = context.round.now.plus(context.started.elapsed().as_secs());
-        let until = Some(since.plus(wait.as_secs()));
+        let since = context.round.now.plus(context.started.elapsed());
+        let until = Some(since.plus(wait));
         let reply = failed.saved_reply(scope.name.is_some());
         state.suspensions.put(scope, Suspension { since, until, ..reply });
 
@@ -176,7 +177,7 @@ impl FailedPush<'_> {
         let mut attempt = None;
         if kind != FailureKind::Final {
             let failed = self.push.failed_attempt(kind, now);
-            suspension.since = now.minus(failed.refused_for);
+            suspension.since = now.minus(Duration::from_secs(failed.refused_for));
             suspension.until = failed.period().map(WaitPeriod::end);
             attempt = Some(failed);
         }

@@ -86,7 +86,7 @@ pub(super) fn can_settle_in_dns(PushTarget { account, record, key, values }: &Pu
 
 /// Whether DNS may have these values from an earlier time. The answers prove nothing then.
 fn may_be_stale(record: RoundRecord, values: &[String], answers: &[RrSet]) -> bool {
-    let publication_time = record.dns_facts(values, None).publication_time.unwrap_or(0);
+    let publication_time = record.dns_facts(values, None).publication_time.unwrap_or_default();
 
     let key = record.account_rrset_key();
     let state = record.state();

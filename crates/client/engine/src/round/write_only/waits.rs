@@ -16,6 +16,7 @@ use crate::round::write_only::pauses::find_pause;
 use dynflare_core::failure::suspension::Suspension;
 use dynflare_core::failure::suspension::waits::{Wait, WaitFacts, WaitPeriod, decide_wait};
 use dynflare_core::saved_state::SavedState;
+use dynflare_core::whole_seconds;
 
 /// Why and until when the values of a record must wait. `None` if they may be sent now.
 pub(super) fn find_wait(target: &PushTarget) -> Option<Wait> {
@@ -46,7 +47,7 @@ pub(super) fn minimum_interval(target: &PushTarget, state: &SavedState) -> Optio
 
     // If the time is in the future, the clock was set back, and the interval is unknown.
     let start = last.filter(|last| *last <= account.now())?;
-    Some(WaitPeriod { start, seconds: account.adapter.limits().cooldown.as_secs() })
+    Some(WaitPeriod { start, length: whole_seconds(account.adapter.limits().cooldown) })
 }
 
 /// Adds its wait to the event of each failed record.

@@ -22,10 +22,14 @@ fn is_saved(
         "ipify",
         Family::V4,
         SourceRequestOutcome::Answered,
-        START.plus(seconds),
+        START.plus(Duration::from_secs(seconds)),
     );
-    change(&mut saved_state, START.plus(seconds));
-    assert!(file.expect("a file").save_after_run(&saved_state, START.plus(seconds)).is_none());
+    change(&mut saved_state, START.plus(Duration::from_secs(seconds)));
+    assert!(
+        file.expect("a file")
+            .save_after_run(&saved_state, START.plus(Duration::from_secs(seconds)))
+            .is_none()
+    );
     fs::read(state_path(directory)).ok() != before
 }
 
@@ -72,7 +76,7 @@ fn a_repeated_failure_is_saved_until_the_user_is_notified() {
 
 #[test]
 fn another_cause_and_a_recovery_are_saved_at_once() {
-    let minutes = saved_minutes(|state, now| match now.since(START) / 60 {
+    let minutes = saved_minutes(|state, now| match now.since(START).as_secs() / 60 {
         0..30 => fail(state, "the API is unavailable", now),
         30..45 => fail(state, "the token was rejected", now),
         _ => incidents(state).end(&home()),
@@ -83,9 +87,12 @@ fn another_cause_and_a_recovery_are_saved_at_once() {
 #[test]
 fn a_failing_record_that_loses_its_address_is_saved_at_once() {
     let minutes = saved_minutes(|state, now| {
-        let impact = match now.since(START) / 60 {
+        let impact = match now.since(START).as_secs() / 60 {
             0..30 => FailureImpact::RightAddress,
-            _ => FailureImpact::WrongAddress { since: START.plus(30 * 60), or_earlier: true },
+            _ => FailureImpact::WrongAddress {
+                since: START.plus(Duration::from_mins(30)),
+                or_earlier: true,
+            },
         };
         fail(state, "the token was rejected", now);
         let entry = state.incidents().of(&home()).cloned().expect("the record fails");
@@ -116,15 +123,19 @@ fn the_time_of_an_idle_run_is_known() {
         last_run(
             directory.path(),
             &load_read_only(directory.path()).saved_state,
-            START.plus(100_000),
+            START.plus(Duration::from_secs(100_000)),
         )
     };
     assert_eq!(last(), None);
     for seconds in [0, 300, 3_599, 3_600, 3_900] {
         is_saved(&directory, seconds, |_, _| {});
-        assert!(last() >= Some(START.plus(seconds)), "{seconds}");
+        assert!(last() >= Some(START.plus(Duration::from_secs(seconds))), "{seconds}");
     }
-    assert_eq!(last(), Some(START.plus(3_900)));
-    crate::state_file::idle::note_run(directory.path(), START.plus(90_000));
-    assert_eq!(last(), Some(START.plus(3_600)), "a run at this time would have replaced the file");
+    assert_eq!(last(), Some(START.plus(Duration::from_mins(65))));
+    crate::state_file::idle::note_run(directory.path(), START.plus(Duration::from_hours(25)));
+    assert_eq!(
+        last(),
+        Some(START.plus(Duration::from_hours(1))),
+        "a run at this time would have replaced the file"
+    );
 }

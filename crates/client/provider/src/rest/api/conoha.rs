@@ -6,6 +6,7 @@
 
 use crate::rest::auth::keystone_login;
 use crate::rest::prelude::*;
+use std::time::Duration;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "conoha",
@@ -61,8 +62,8 @@ pub(super) const ROW: RestProvider = RestProvider {
 
 const PAGES: Paging = Paging::by_offset(("limit", 100), "offset");
 
-/// How long a session is used, in seconds. Tokens are valid for a day.
-const SESSION_LIFETIME: u64 = 12 * 3600;
+/// How long a session is used. Tokens are valid for a day.
+const SESSION_LIFETIME: Duration = Duration::from_hours(12);
 
 const RECORD: RecordPointers =
     RecordPointers { id: Some("/uuid"), value: "/data", ..RecordPointers::WITH_FULL_NAME };

@@ -6,6 +6,7 @@
 //! `null` if they inherit that of the zone. The API accepts a change and applies it a moment later.
 
 use crate::rest::prelude::*;
+use std::time::Duration;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "designate",
@@ -80,9 +81,9 @@ pub(super) const ROW: RestProvider = RestProvider {
 
 const PAGES: Paging = Paging::by_cursor(("limit", 100), "marker", next);
 
-/// How long a session is used, in seconds. Tokens are valid for at least an hour, and a rejected
+/// How long a session is used. Tokens are valid for at least an hour, and a rejected
 /// one is replaced.
-const SESSION_LIFETIME: u64 = 45 * 60;
+const SESSION_LIFETIME: Duration = Duration::from_mins(45);
 
 const RRSET: RecordPointers = RecordPointers {
     // A `*` in the request's filter matches any text, so the response can contain other names.

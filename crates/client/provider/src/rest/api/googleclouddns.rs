@@ -12,6 +12,7 @@
 use crate::rest::auth::{jwt_grant, key_file};
 use crate::rest::prelude::*;
 use crate::rest::sign::rsa;
+use std::time::Duration;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "googleclouddns",
@@ -86,8 +87,8 @@ const LOGIN_BASE: &str = "https://oauth2.googleapis.com";
 const AUDIENCE: &str = "https://oauth2.googleapis.com/token";
 const SCOPE: &str = "https://www.googleapis.com/auth/ndev.clouddns.readwrite";
 
-/// The validity of a token request in seconds, which is the maximum.
-const TOKEN_LIFETIME: u64 = 60 * 60;
+/// The validity of a token request, which is the maximum.
+const TOKEN_LIFETIME: Duration = Duration::from_hours(1);
 
 /// How the message for a token request with a wrong time starts.
 const WRONG_TIME: &str = "Invalid JWT: Token must be a short-lived token";

@@ -17,6 +17,7 @@
 //! (<https://github.com/stecklars/dynamic-dns-netcup-api/issues/11>).
 
 use crate::rest::prelude::*;
+use std::time::Duration;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "netcup",
@@ -81,8 +82,8 @@ pub(super) const ROW: RestProvider = RestProvider {
     }),
 };
 
-/// The lifetime of a session in seconds.
-const SESSION_LIFETIME: u64 = 15 * 60;
+/// The lifetime of a session.
+const SESSION_LIFETIME: Duration = Duration::from_mins(15);
 
 const RECORD: RecordPointers = RecordPointers {
     name: JsonNamePointer::Relative("/hostname"),

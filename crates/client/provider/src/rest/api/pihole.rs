@@ -14,6 +14,7 @@ use crate::rest::prelude::*;
 use dynflare_core::address::Family;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
+use std::time::Duration;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "pihole",
@@ -139,7 +140,7 @@ fn read_session(response: &ApiResponse) -> Result<Session, InvalidResponse> {
     let session = response.pointer("/session").ok_or("there is no session")?;
     // A Pi-hole without a password accepts all requests and returns no session ID.
     let token = Secret::new(session.text_or_empty("/sid"));
-    Ok(Session { token, lifetime: session.number("/validity") })
+    Ok(Session { token, lifetime: session.number("/validity").map(Duration::from_secs) })
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {

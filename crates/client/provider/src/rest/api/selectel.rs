@@ -7,6 +7,7 @@
 
 use crate::rest::auth::keystone_login;
 use crate::rest::prelude::*;
+use std::time::Duration;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "selectel",
@@ -69,8 +70,8 @@ pub(super) const ROW: RestProvider = RestProvider {
 const DEFAULT_BASE: &str = "https://api.selectel.ru/domains/v2";
 const LOGIN_BASE: &str = "https://cloud.api.selcloud.ru/identity/v3";
 
-/// How long a token is used, in seconds. It is valid for 24 hours.
-const SESSION_LIFETIME: u64 = 12 * 60 * 60;
+/// How long a token is used. It is valid for 24 hours.
+const SESSION_LIFETIME: Duration = Duration::from_hours(12);
 
 /// The page size for zones and RRsets.
 const PAGE: usize = 100;

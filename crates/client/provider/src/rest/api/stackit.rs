@@ -8,6 +8,7 @@
 use crate::rest::auth::{jwt_grant, key_file};
 use crate::rest::prelude::*;
 use crate::rest::sign::{nonce, rsa};
+use std::time::Duration;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "stackit",
@@ -80,8 +81,8 @@ const DEFAULT_BASE: &str = "https://dns.api.stackit.cloud";
 /// The base URL for logins.
 const LOGIN_BASE: &str = "https://service-account.api.stackit.cloud";
 
-/// The validity of a token request in seconds.
-const TOKEN_LIFETIME: u64 = 10 * 60;
+/// The validity of a token request.
+const TOKEN_LIFETIME: Duration = Duration::from_mins(10);
 
 const PAGES: Paging = Paging::by_number(("pageSize", 100), "page").with_next(NextPage::ByNumberIf(
     |response, page, _| response.number("/totalPages").is_some_and(|last| page < last),

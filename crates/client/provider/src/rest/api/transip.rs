@@ -13,6 +13,7 @@
 use crate::rest::prelude::*;
 use crate::rest::sign::{nonce, rsa};
 use crate::rest::text::base64;
+use std::time::Duration;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "transip",
@@ -79,8 +80,8 @@ pub(super) const ROW: RestProvider = RestProvider {
     }),
 };
 
-/// The lifetime of a token in seconds.
-const SESSION_LIFETIME: u64 = 30 * 60;
+/// The lifetime of a token.
+const SESSION_LIFETIME: Duration = Duration::from_mins(30);
 
 const RECORD: RecordPointers =
     RecordPointers { id: None, ttl: Some("/expire"), ..RecordPointers::DEFAULT };

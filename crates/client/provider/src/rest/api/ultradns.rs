@@ -12,6 +12,7 @@
 //! pools serve all records to everyone.
 
 use crate::rest::prelude::*;
+use std::time::Duration;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "ultradns",
@@ -97,7 +98,8 @@ fn login_request(account: &ProviderAccount) -> LoginRequest {
 
 fn read_session(response: &ApiResponse) -> Result<Session, InvalidResponse> {
     let session = Session::from_access_token(response)?;
-    Ok(Session { lifetime: response.number("/expiresIn").or(session.lifetime), ..session })
+    let lifetime = response.number("/expiresIn").map(Duration::from_secs);
+    Ok(Session { lifetime: lifetime.or(session.lifetime), ..session })
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {

@@ -10,6 +10,7 @@ use crate::info::FieldChoice;
 use crate::rest::auth::key_file;
 use crate::rest::prelude::*;
 use crate::rest::sign::rsa;
+use std::time::Duration;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "yandexcloud",
@@ -74,8 +75,8 @@ const DEFAULT_BASE: &str = "https://dns.api.cloud.yandex.net";
 const LOGIN_BASE: &str = "https://iam.api.cloud.yandex.net";
 const AUDIENCE: &str = "https://iam.api.cloud.yandex.net/iam/v1/tokens";
 
-/// The validity of a token request, and the time after which a new token is requested, in seconds.
-const TOKEN_LIFETIME: u64 = 60 * 60;
+/// The validity of a token request, and the time after which a new token is requested.
+const TOKEN_LIFETIME: Duration = Duration::from_hours(1);
 
 /// The page size for zones.
 const PAGE: usize = 1000;

@@ -5,9 +5,10 @@ use crate::rest::request::ApiRequest;
 use crate::rest::sign::{canonical_query, format_time, hmac_sha256, signed_headers};
 use crate::rest::text::{hex, percent_encode};
 use itertools::Itertools;
+use std::time::Duration;
 
-/// How long a signed request is valid, in seconds.
-const LIFETIME: u64 = 1800;
+/// How long a signed request is valid.
+const LIFETIME: Duration = Duration::from_mins(30);
 
 /// Signs the request, including its host and all headers that are already set.
 pub(in crate::rest) fn sign(
@@ -32,7 +33,7 @@ pub(in crate::rest) fn sign(
         lines.sorted().join("\n")
     );
 
-    let scope = format!("bce-auth-v1/{id}/{date}/{LIFETIME}");
+    let scope = format!("bce-auth-v1/{id}/{date}/{}", LIFETIME.as_secs());
     let key = hex(&hmac_sha256(secret, &scope));
     let signature = hex(&hmac_sha256(key, text));
     request.header("authorization", format!("{scope}/{names}/{signature}"));

@@ -7,9 +7,10 @@ use crate::rest::sign::{body_bytes, hmac_sha256};
 use crate::rest::text::base64;
 use dynflare_core::Timestamp;
 use itertools::Itertools;
+use std::time::Duration;
 
-/// How long a signed request is valid, in seconds.
-const LIFETIME: u64 = 10 * 60;
+/// How long a signed request is valid.
+const LIFETIME: Duration = Duration::from_mins(10);
 
 /// Signs the request.
 pub(in crate::rest) fn sign(

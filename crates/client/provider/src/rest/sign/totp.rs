@@ -2,20 +2,22 @@
 
 use dynflare_core::Timestamp;
 use ring::hmac;
+use std::time::Duration;
 
-/// How long a password is valid, in seconds.
-const PERIOD: u64 = 30;
+/// How long a password is valid.
+const PERIOD: Duration = Duration::from_secs(30);
 
-/// The number of seconds until the next password.
-pub(in crate::rest) fn seconds_left(now: Timestamp) -> u64 {
-    PERIOD - now.as_secs() % PERIOD
+/// The time until the next password.
+pub(in crate::rest) fn time_left(now: Timestamp) -> Duration {
+    let period = PERIOD.as_secs();
+    Duration::from_secs(period - now.as_secs() % period)
 }
 
 /// The password at this time; `None` if the key is not valid Base32 (RFC 4648 §6).
 pub(in crate::rest) fn code(key: &str, now: Timestamp) -> Option<String> {
     let key = decode_base32(key)?;
     let key = hmac::Key::new(hmac::HMAC_SHA1_FOR_LEGACY_USE_ONLY, &key);
-    let tag = hmac::sign(&key, &(now.as_secs() / PERIOD).to_be_bytes());
+    let tag = hmac::sign(&key, &(now.as_secs() / PERIOD.as_secs()).to_be_bytes());
     let tag = tag.as_ref();
 
     // The last four bits are the offset of the number (RFC 4226 §5.3).

@@ -2,10 +2,11 @@
 
 use super::*;
 use dynflare_core::Timestamp;
+use std::time::Duration;
 
 fn alarm(name: &str, since: Timestamp, cause: &str) -> HistoryEvent {
     let details = HistoryEventDetails::Failing { times: 3, since, cause: cause.into(), hint: None };
-    HistoryEvent::new(since.plus(60), subject(name), details)
+    HistoryEvent::new(since.plus(Duration::from_mins(1)), subject(name), details)
 }
 
 fn refusal(name: &str, at: Timestamp, cause: &str) -> HistoryEvent {
@@ -184,7 +185,7 @@ fn a_history_of_an_earlier_version_keeps_its_past() {
     let events = &*recent.read();
 
     let status = &checked(vec![up_to_date("home")]);
-    let now = events.last().expect("an event").at.plus(1800);
+    let now = events.last().expect("an event").at.plus(Duration::from_mins(30));
     let page = PageContent {
         status,
         events,

@@ -7,26 +7,24 @@ use dynflare_report::history_entries::{AddressPeriod, HistoryProblem};
 use itertools::Itertools as _;
 use std::net::IpAddr;
 use std::ops::{Range, RangeInclusive};
+use std::time::Duration;
 
-const HOUR: u64 = 3600;
-const DAY: u64 = 24 * HOUR;
-
-/// The longest time that the timeline shows, in seconds.
-pub(in crate::page) const MONTH: u64 = 30 * DAY;
+/// The longest time that the timeline shows.
+pub(in crate::page) const MONTH: Duration = Duration::from_hours(30 * 24);
 
 /// The number of bars. The style sheet has the same number.
 const BARS: usize = 60;
 
 /// The lengths that the timeline can have, each with its name.
-const LENGTHS: [(u64, &str); 9] = [
-    (HOUR, "60 minutes"),
-    (3 * HOUR, "3 hours"),
-    (6 * HOUR, "6 hours"),
-    (12 * HOUR, "12 hours"),
-    (DAY, "24 hours"),
-    (3 * DAY, "3 days"),
-    (7 * DAY, "7 days"),
-    (14 * DAY, "14 days"),
+const LENGTHS: [(Duration, &str); 9] = [
+    (Duration::from_hours(1), "60 minutes"),
+    (Duration::from_hours(3), "3 hours"),
+    (Duration::from_hours(6), "6 hours"),
+    (Duration::from_hours(12), "12 hours"),
+    (Duration::from_hours(24), "24 hours"),
+    (Duration::from_hours(3 * 24), "3 days"),
+    (Duration::from_hours(7 * 24), "7 days"),
+    (Duration::from_hours(14 * 24), "14 days"),
     (MONTH, "30 days"),
 ];
 
@@ -35,7 +33,7 @@ const LENGTHS: [(u64, &str); 9] = [
 pub(super) struct TimelineScale {
     pub(super) start: Timestamp,
     pub(super) label: &'static str,
-    bar_length: u64,
+    bar_seconds: u64,
 }
 
 impl TimelineScale {
@@ -44,23 +42,24 @@ impl TimelineScale {
         let age = now.since(oldest);
         let fitting = LENGTHS.into_iter().find(|(length, _)| age <= *length);
         let (length, label) = fitting.unwrap_or(LENGTHS[LENGTHS.len() - 1]);
-        Self { start: now.minus(length), label, bar_length: length / BARS as u64 }
+        Self { start: now.minus(length), label, bar_seconds: length.as_secs() / BARS as u64 }
     }
 
     /// The bar of a time. A wrong clock can have left times in the future.
     fn bar_of(self, at: Timestamp) -> usize {
-        let bar = at.since(self.start) / self.bar_length;
+        let bar = at.since(self.start).as_secs() / self.bar_seconds;
         usize::try_from(bar).unwrap_or(BARS).min(BARS - 1)
     }
 
     /// The bars that a time touches. There is at least one.
     fn bars_of(self, time: &Range<Timestamp>) -> RangeInclusive<usize> {
         let first = self.bar_of(time.start);
-        first..=self.bar_of(time.end.minus(1)).max(first)
+        first..=self.bar_of(time.end.minus(Duration::from_secs(1))).max(first)
     }
 
     fn time_of(self, bars: &Range<usize>) -> Range<Timestamp> {
-        let start_of = |bar: usize| self.start.plus(bar as u64 * self.bar_length);
+        let start_of =
+            |bar: usize| self.start.plus(Duration::from_secs(bar as u64 * self.bar_seconds));
         start_of(bars.start)..start_of(bars.end)
     }
 }

@@ -61,7 +61,7 @@ fn changes(times: impl IntoIterator<Item = Timestamp>) -> Vec<HistoryEvent> {
 
 fn alarm(since: Timestamp, cause: &str) -> HistoryEvent {
     let details = HistoryEventDetails::Failing { times: 3, since, cause: cause.into(), hint: None };
-    event(since.plus(60), details)
+    event(since.plus(Duration::from_mins(1)), details)
 }
 
 fn recovery(since: Timestamp, at: Timestamp) -> HistoryEvent {
@@ -102,7 +102,7 @@ fn tooltips(timeline: &str) -> Vec<String> {
 
 #[test]
 fn a_new_installation_shows_its_address_in_the_last_hour() {
-    let timeline = timeline_of(&started_at(NOW.minus(300)), &[]);
+    let timeline = timeline_of(&started_at(NOW.minus(Duration::from_mins(5))), &[]);
 
     assert_eq!(shapes(&timeline), ["unknown 55", "published 5"]);
     assert_eq!(tooltips(&timeline)[1], "203.0.113.7 Since 1970-04-10 23:55 UTC");
@@ -113,7 +113,7 @@ fn a_new_installation_shows_its_address_in_the_last_hour() {
 
 #[test]
 fn an_address_that_cannot_be_published_is_not_called_unchanged() {
-    let mut status = started_at(NOW.minus(300));
+    let mut status = started_at(NOW.minus(Duration::from_mins(5)));
     status.records[0].impact = Some(FailureImpact::WrongAddress { since: NOW, or_earlier: false });
 
     let timeline = timeline_of(&status, &[]);
@@ -124,17 +124,20 @@ fn an_address_that_cannot_be_published_is_not_called_unchanged() {
 fn a_restart_does_not_shorten_a_quiet_month() {
     let records = vec![record().record];
     let task = HistoryEventDetails::Task { summary: "added".into(), records, removed: vec![] };
-    let events = [HistoryEvent::new(NOW.minus(40 * DAY), None, task)];
+    let events = [HistoryEvent::new(NOW.minus(Duration::from_hours(40 * 24)), None, task)];
 
-    let timeline = timeline_of(&started_at(NOW.minus(300)), &events);
+    let timeline = timeline_of(&started_at(NOW.minus(Duration::from_mins(5))), &events);
     assert_eq!(shapes(&timeline), ["published 60"]);
     assert!(timeline.contains("Last 30 days"), "{timeline}");
 }
 
 #[test]
 fn each_address_has_a_part_and_older_ones_are_left_out() {
-    let timeline =
-        timeline(&changes([NOW.minus(60 * DAY), NOW.minus(40 * DAY), NOW.minus(6 * DAY)]));
+    let timeline = timeline(&changes([
+        NOW.minus(Duration::from_hours(60 * 24)),
+        NOW.minus(Duration::from_hours(40 * 24)),
+        NOW.minus(Duration::from_hours(6 * 24)),
+    ]));
 
     assert_eq!(shapes(&timeline), ["alternate 48", "published 12"]);
     assert_eq!(
@@ -151,14 +154,14 @@ fn each_address_has_a_part_and_older_ones_are_left_out() {
 fn the_first_change_of_an_existing_record_has_a_part_for_both_addresses() {
     let from = Some(vec!["203.0.113.5".into()]);
     let events = [event(
-        NOW.minus(600),
+        NOW.minus(Duration::from_mins(10)),
         HistoryEventDetails::Changed { from, to: vec!["203.0.113.7".into()] },
     )];
 
     // After a restart, it is unknown for how long the old address was watched.
     for (started, expected) in [
-        (NOW.minus(1800), ["unknown 30", "alternate 20", "published 10"]),
-        (NOW.minus(60), ["unknown 49", "alternate 1", "published 10"]),
+        (NOW.minus(Duration::from_mins(30)), ["unknown 30", "alternate 20", "published 10"]),
+        (NOW.minus(Duration::from_mins(1)), ["unknown 49", "alternate 1", "published 10"]),
     ] {
         let timeline = timeline_of(&started_at(started), &events);
         assert_eq!(shapes(&timeline), expected);
@@ -171,9 +174,10 @@ fn the_first_change_of_an_existing_record_has_a_part_for_both_addresses() {
 fn the_correction_of_an_outdated_record_is_no_change_of_address() {
     let from = Some(vec!["203.0.113.5".into()]);
     let change = HistoryEventDetails::Changed { from, to: vec!["203.0.113.7".into()] };
-    let events = [HistoryEvent { is_correction: true, ..event(NOW.minus(600), change) }];
+    let events =
+        [HistoryEvent { is_correction: true, ..event(NOW.minus(Duration::from_mins(10)), change) }];
 
-    let timeline = timeline_of(&started_at(NOW.minus(600)), &events);
+    let timeline = timeline_of(&started_at(NOW.minus(Duration::from_mins(10))), &events);
     assert_eq!(shapes(&timeline), ["unknown 50", "published 10"]);
     assert!(timeline.contains("The IP address has not changed"), "{timeline}");
 }
@@ -187,8 +191,8 @@ fn a_new_address_begins_with_its_check_even_if_no_record_has_received_it() {
     };
 
     let timeline = timeline_of(
-        &started_at(NOW.minus(3000)),
-        &[HistoryEvent::new(NOW.minus(600), None, details)],
+        &started_at(NOW.minus(Duration::from_mins(50))),
+        &[HistoryEvent::new(NOW.minus(Duration::from_mins(10)), None, details)],
     );
     assert_eq!(shapes(&timeline), ["unknown 10", "alternate 40", "published 10"]);
     assert!(timeline.contains(">The IP address has changed once<"), "{timeline}");
@@ -204,8 +208,12 @@ fn hostnames_with_other_addresses_neither_appear_nor_hide_a_change() {
     ] {
         let other = RecordIdentity { name: "other.example.org".into(), ..record().record };
         let created = HistoryEventDetails::Changed { from: Some(vec![]), to: vec![address.into()] };
-        let mut events = vec![HistoryEvent::new(NOW.minus(3000), other.clone(), created)];
-        events.extend(changes([NOW.minus(3000), NOW.minus(600)]));
+        let mut events =
+            vec![HistoryEvent::new(NOW.minus(Duration::from_mins(50)), other.clone(), created)];
+        events.extend(changes([
+            NOW.minus(Duration::from_mins(50)),
+            NOW.minus(Duration::from_mins(10)),
+        ]));
 
         let mut status = DaemonStatus { addresses: Vec::new(), ..started_at(NOW) };
         if let Some(source) = source {
@@ -227,7 +235,10 @@ fn a_source_that_all_records_have_stands_for_the_connection() {
     let records = vec![RecordStatus { source: Some("interface:ppp0".into()), ..record() }];
     let status = DaemonStatus { records, ..DaemonStatus::default() };
 
-    let timeline = timeline_of(&status, &changes([NOW.minus(3000), NOW.minus(600)]));
+    let timeline = timeline_of(
+        &status,
+        &changes([NOW.minus(Duration::from_mins(50)), NOW.minus(Duration::from_mins(10))]),
+    );
     assert!(timeline.contains("The IP address has changed once"), "{timeline}");
 }
 
@@ -244,13 +255,16 @@ fn problem(time: Range<Timestamp>, cause: &str) -> HistoryEvent {
 
 #[test]
 fn each_problem_has_a_part_with_its_cause() {
-    let since = NOW.minus(10 * HOUR);
+    let since = NOW.minus(Duration::from_hours(10));
     let events = [
-        problem(since..since.plus(HOUR), "the line is down"),
-        problem(since.plus(HOUR)..since.plus(9 * HOUR), "the token was rejected"),
+        problem(since..since.plus(Duration::from_hours(1)), "the line is down"),
+        problem(
+            since.plus(Duration::from_hours(1))..since.plus(Duration::from_hours(9)),
+            "the token was rejected",
+        ),
     ];
 
-    let timeline = timeline_of(&started_at(NOW.minus(12 * HOUR)), &events);
+    let timeline = timeline_of(&started_at(NOW.minus(Duration::from_hours(12))), &events);
     assert_eq!(shapes(&timeline), ["published 10", "failed 5", "failed 40", "published 5"]);
     let address = "home.example.org 203.0.113.7 Since 1970-04-10 12:00 UTC";
     assert_eq!(
@@ -266,9 +280,11 @@ fn each_problem_has_a_part_with_its_cause() {
 
 #[test]
 fn three_days_without_power_are_grey() {
-    let gap = HistoryEventDetails::Gap { since: NOW.minus(13 * DAY) };
-    let events =
-        [changes([NOW.minus(MONTH)]), vec![HistoryEvent::new(NOW.minus(10 * DAY), None, gap)]];
+    let gap = HistoryEventDetails::Gap { since: NOW.minus(Duration::from_hours(13 * 24)) };
+    let events = [
+        changes([NOW.minus(MONTH)]),
+        vec![HistoryEvent::new(NOW.minus(Duration::from_hours(10 * 24)), None, gap)],
+    ];
 
     let timeline = timeline(&events.concat());
     assert_eq!(shapes(&timeline), ["published 34", "off 6", "published 20"]);
@@ -277,11 +293,11 @@ fn three_days_without_power_are_grey() {
 
 #[test]
 fn a_short_failure_has_a_whole_bar_and_a_current_one_needs_no_event() {
-    let since = NOW.minus(10 * DAY);
+    let since = NOW.minus(Duration::from_hours(10 * 24));
     let mut status = started_at(NOW.minus(MONTH));
     status.records[0] = RecordStatus {
         right: false,
-        since: NOW.minus(30),
+        since: NOW.minus(Duration::from_secs(30)),
         cause: Some("it is locked".into()),
         ..record()
     };
@@ -292,8 +308,10 @@ fn a_short_failure_has_a_whole_bar_and_a_current_one_needs_no_event() {
         &Explanation::of_texts("it is locked", None),
     );
 
-    let timeline =
-        timeline_of(&status, &[alarm(since, "it is down"), recovery(since, since.plus(90))]);
+    let timeline = timeline_of(
+        &status,
+        &[alarm(since, "it is down"), recovery(since, since.plus(Duration::from_secs(90)))],
+    );
     assert_eq!(shapes(&timeline), ["published 40", "failed 1", "published 18", "failed 1"]);
     let current = &tooltips(&timeline)[3];
     assert!(current.starts_with("Updates have been failing for 30 seconds It is locked Since"));
@@ -301,7 +319,9 @@ fn a_short_failure_has_a_whole_bar_and_a_current_one_needs_no_event() {
 
 #[test]
 fn a_new_address_is_visible_and_one_from_the_future_stays_inside() {
-    for at in [NOW.minus(1), NOW.plus(DAY), Timestamp::MAX] {
+    for at in
+        [NOW.minus(Duration::from_secs(1)), NOW.plus(Duration::from_hours(24)), Timestamp::MAX]
+    {
         let timeline = timeline(&changes([NOW.minus(MONTH), at]));
         assert_eq!(shapes(&timeline), ["alternate 59", "published 1"]);
     }
@@ -309,7 +329,9 @@ fn a_new_address_is_visible_and_one_from_the_future_stays_inside() {
 
 #[test]
 fn many_changes_share_the_bars_and_are_all_counted() {
-    let timeline = timeline(&changes((0..2000).map(|number| NOW.minus(MONTH).plus(number * 1200))));
+    let timeline = timeline(&changes(
+        (0..2000).map(|number| NOW.minus(MONTH).plus(Duration::from_secs(number * 1200))),
+    ));
 
     assert_eq!(timeline.matches("<i>").count(), 60);
     assert!(tooltips(&timeline)[0].ends_with("And 33 earlier changes"), "{timeline}");
@@ -327,7 +349,9 @@ fn a_new_prefix_for_several_hosts_is_one_change() {
         HistoryEvent::new(at, record, details)
     };
     let changes =
-        [(NOW.minus(2 * DAY), 2), (NOW.minus(DAY), 3)].into_iter().cartesian_product(1..=3);
+        [(NOW.minus(Duration::from_hours(2 * 24)), 2), (NOW.minus(Duration::from_hours(24)), 3)]
+            .into_iter()
+            .cartesian_product(1..=3);
     let events = changes.map(|((at, prefix), host)| change(at, prefix, host)).collect_vec();
 
     assert!(timeline(&events).contains("The IP address has changed 2 times"));

@@ -25,7 +25,7 @@ fn waits(kinds: &[FailureKind]) -> Vec<u64> {
         let end = wait_after(&failure, &address(1), now).and_then(Wait::until).unwrap_or(now);
         assert_eq!(wait_after(&failure, &address(1), end), None);
 
-        waits.push(end.since(now));
+        waits.push(end.since(now).as_secs());
         now = if *kind == FailureKind::Outage { now.plus(10 * HOUR) } else { end };
         last = Some(failure);
     }
@@ -88,17 +88,35 @@ fn an_outage_neither_starts_a_wait_nor_makes_the_next_one_longer() {
 #[test]
 fn a_new_address_ends_a_wait_and_starts_with_the_shortest_one() {
     let first = FailedAttempt::new(FailureKind::Refusal, &address(1), None, START);
-    let second =
-        FailedAttempt::new(FailureKind::Refusal, &address(1), Some(&first), START.plus(900));
-    assert_eq!(
-        wait_after(&second, &address(1), START.plus(1_000)),
-        Some(Wait::Timed { until: START.plus(1_800), seconds: 800, reason: WaitReason::Failure })
+    let second = FailedAttempt::new(
+        FailureKind::Refusal,
+        &address(1),
+        Some(&first),
+        START.plus(Duration::from_mins(15)),
     );
-    assert_eq!(wait_after(&second, &address(2), START.plus(1_000)), None);
+    assert_eq!(
+        wait_after(&second, &address(1), START.plus(Duration::from_secs(1000))),
+        Some(Wait::Timed {
+            until: START.plus(Duration::from_mins(30)),
+            remaining: Duration::from_secs(800),
+            reason: WaitReason::Failure
+        })
+    );
+    assert_eq!(wait_after(&second, &address(2), START.plus(Duration::from_secs(1000))), None);
 
-    let other =
-        FailedAttempt::new(FailureKind::Refusal, &address(2), Some(&second), START.plus(1_000));
-    assert_eq!(other.period(), Some(WaitPeriod { start: START.plus(1_000), seconds: 120 }));
+    let other = FailedAttempt::new(
+        FailureKind::Refusal,
+        &address(2),
+        Some(&second),
+        START.plus(Duration::from_secs(1000)),
+    );
+    assert_eq!(
+        other.period(),
+        Some(WaitPeriod {
+            start: START.plus(Duration::from_secs(1000)),
+            length: Duration::from_mins(2)
+        })
+    );
 }
 
 #[test]
@@ -128,8 +146,13 @@ fn a_released_wait_ends_at_once_and_the_next_one_continues_to_grow() {
     first.is_released = true;
     assert_eq!(wait_after(&first, &address(1), START), None);
 
-    let next = FailedAttempt::new(FailureKind::Refusal, &address(1), Some(&first), START.plus(100));
-    assert_eq!(next.period().map(|period| period.seconds), Some(1_000));
+    let next = FailedAttempt::new(
+        FailureKind::Refusal,
+        &address(1),
+        Some(&first),
+        START.plus(Duration::from_secs(100)),
+    );
+    assert_eq!(next.period().map(|period| period.length.as_secs()), Some(1_000));
 }
 
 #[test]
@@ -141,7 +164,7 @@ fn a_final_refusal_outlasts_time_and_new_addresses() {
 #[test]
 fn the_waits_of_the_provider_also_hold_a_new_address_and_the_last_end_counts() {
     let failure = FailedAttempt::new(FailureKind::Refusal, &address(1), None, START);
-    let period = |seconds| Some(WaitPeriod { start: START, seconds });
+    let period = |seconds| Some(WaitPeriod { start: START, length: Duration::from_secs(seconds) });
 
     for (host, requested, interval, expected) in [
         (2, 300, 0, Some((300, WaitReason::Requested))),
@@ -155,10 +178,10 @@ fn the_waits_of_the_provider_also_hold_a_new_address_and_the_last_end_counts() {
             requested: period(requested),
             minimum_interval: period(interval),
             failure: Some(&failure),
-            now: START.plus(10),
+            now: START.plus(Duration::from_secs(10)),
         });
         let end_and_reason =
-            wait.and_then(|wait| Some((wait.until()?.since(START), wait.reason()?)));
+            wait.and_then(|wait| Some((wait.until()?.since(START).as_secs(), wait.reason()?)));
         assert_eq!(end_and_reason, expected, "{host}, {requested}, {interval}");
     }
 }
@@ -167,14 +190,14 @@ fn the_waits_of_the_provider_also_hold_a_new_address_and_the_last_end_counts() {
 fn a_wait_that_began_while_the_clock_was_far_ahead_has_ended() {
     let failure = FailedAttempt::new(FailureKind::Refusal, &address(1), None, START);
     assert_eq!(wait_after(&failure, &address(1), START.minus(48 * HOUR)), None);
-    assert!(wait_after(&failure, &address(1), START.minus(5)).is_some());
+    assert!(wait_after(&failure, &address(1), START.minus(Duration::from_secs(5))).is_some());
 }
 
 #[test]
 fn a_saved_time_that_is_a_year_ahead_does_not_prolong_a_wait() {
     let values = address(1);
     let a_year_ahead = START.plus(365 * 24 * HOUR);
-    let period = Some(WaitPeriod { start: a_year_ahead, seconds: HOUR });
+    let period = Some(WaitPeriod { start: a_year_ahead, length: HOUR });
     let failure = FailedAttempt::new(FailureKind::Refusal, &values, None, a_year_ahead);
     let no_wait = WaitFacts { values: &values, now: START, ..WaitFacts::default() };
 
@@ -190,7 +213,11 @@ fn a_saved_time_that_is_a_year_ahead_does_not_prolong_a_wait() {
 
 #[test]
 fn the_user_can_lift_the_wait_after_a_failure_and_only_other_waits_can_be_brief() {
-    let timed = |reason, seconds| Wait::Timed { until: START.plus(seconds), seconds, reason };
+    let timed = |reason, seconds| Wait::Timed {
+        until: START.plus(Duration::from_secs(seconds)),
+        remaining: Duration::from_secs(seconds),
+        reason,
+    };
 
     for (wait, can_be_lifted, is_brief) in [
         (Wait::ForUser, true, false),

@@ -5,6 +5,9 @@ use super::PublishedMatch::{Different, Nothing, OtherFamily, Same};
 use super::*;
 use crate::Timestamp;
 
+/// In seconds.
+const DAY: u64 = super::DAY.as_secs();
+
 const V4: DetectionPath = DetectionPath { family: Family::V4, uplink: None };
 const V6: DetectionPath = DetectionPath { family: Family::V6, uplink: None };
 

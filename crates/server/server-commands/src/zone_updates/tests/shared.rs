@@ -3,6 +3,7 @@
 use super::*;
 use dynflare_testkit::postgres::PostgresServer;
 use std::assert_matches;
+use std::time::Duration;
 
 struct Instance {
     dispatcher: Arc<UpdateDispatcher>,
@@ -18,7 +19,7 @@ impl Instance {
             Database::new(&url, network, Vec::new(), Arc::new(|_| {})).expect("a valid URL");
         let mut context = context(provider);
         context.database = Some(Arc::new(database));
-        context.limits.flap_window = 0;
+        context.limits.flap_window = Duration::ZERO;
         let (log_sender, log_events) = mpsc::unbounded_channel();
         let dispatcher = UpdateDispatcher::new(None, log_sender);
         dispatcher.reconfigure(BTreeMap::from([(name("example.org"), context)]));

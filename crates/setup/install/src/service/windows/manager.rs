@@ -15,8 +15,9 @@ use windows_service::service_manager::{ServiceManager, ServiceManagerAccess};
 
 const DESCRIPTION: &str = "Keeps DNS records up to date with the IP address of this machine";
 
-/// The seconds before the first, the second and every later restart after a failure.
-const RESTART_DELAYS: [u64; 3] = [5, 30, 60];
+/// The waits before the first, the second and every later restart after a failure.
+const RESTART_DELAYS: [Duration; 3] =
+    [Duration::from_secs(5), Duration::from_secs(30), Duration::from_mins(1)];
 
 /// After this time without a failure, the delays start again with the first one.
 const FAILURE_MEMORY: Duration = Duration::from_secs(3600);
@@ -65,10 +66,7 @@ fn configure(service: &Service) -> windows_service::Result<()> {
         result => result?,
     }
 
-    let restart = |seconds| ServiceAction {
-        action_type: ServiceActionType::Restart,
-        delay: Duration::from_secs(seconds),
-    };
+    let restart = |delay| ServiceAction { action_type: ServiceActionType::Restart, delay };
     service.update_failure_actions(ServiceFailureActions {
         reset_period: ServiceFailureResetPeriod::After(FAILURE_MEMORY),
         reboot_msg: None,

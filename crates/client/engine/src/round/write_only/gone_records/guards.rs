@@ -16,13 +16,14 @@ use crate::round::write_only::MAX_DNS_LAG;
 use dynflare_core::Timestamp;
 use dynflare_core::record::RrSet;
 use std::slice;
+use std::time::Duration;
 
-/// What is known before a lookup. Times are in seconds.
+/// What is known before a lookup.
 pub(super) struct LookFacts {
     /// When the record was last sent.
     pub(super) last_request: Option<Timestamp>,
     /// The unusually long time that the provider needs to publish, or 0.
-    pub(super) publication_time: u64,
+    pub(super) publication_time: Duration,
     /// Whether DNS has never returned it, not even after a repeat.
     pub(super) has_never_appeared: bool,
     /// Whether the witness is compared with DNS, and its last look met no obstacle.
@@ -32,7 +33,7 @@ pub(super) struct LookFacts {
 
 /// Whether a lookup can prove anything.
 pub(super) fn may_look(facts: &LookFacts) -> bool {
-    let age = facts.last_request.map_or(0, |at| facts.now.since(at));
+    let age = facts.last_request.map_or(Duration::ZERO, |at| facts.now.since(at));
     facts.can_see_witness
         && !facts.has_never_appeared
         && age >= MAX_DNS_LAG + facts.publication_time
@@ -88,18 +89,18 @@ mod tests {
     #[test]
     fn a_lookup_needs_an_old_request_and_a_visible_witness() {
         for (last_request, publication_time, can_see_witness, expected) in [
-            (Some(NOW.minus(3600)), 0, true, true),
-            (Some(NOW.minus(3599)), 0, true, false),
-            (Some(NOW.minus(3600)), 0, false, false),
-            (Some(NOW.minus(5399)), 1800, true, false),
-            (Some(NOW.minus(5400)), 1800, true, true),
+            (Some(NOW.minus(Duration::from_hours(1))), 0, true, true),
+            (Some(NOW.minus(Duration::from_secs(3599))), 0, true, false),
+            (Some(NOW.minus(Duration::from_hours(1))), 0, false, false),
+            (Some(NOW.minus(Duration::from_secs(5399))), 1800, true, false),
+            (Some(NOW.minus(Duration::from_mins(90))), 1800, true, true),
             // The clock was set back.
-            (Some(NOW.plus(7200)), 0, true, false),
+            (Some(NOW.plus(Duration::from_hours(2))), 0, true, false),
             (None, 0, true, false),
         ] {
             let facts = LookFacts {
                 last_request,
-                publication_time,
+                publication_time: Duration::from_secs(publication_time),
                 has_never_appeared: false,
                 can_see_witness,
                 now: NOW,

@@ -102,6 +102,7 @@ mod tests {
     use super::UpdateTurn::{AfterWait, NextRound, Now};
     use super::*;
     use dynflare_core::Timestamp;
+    use std::time::Duration;
 
     const READY: UpdateFacts = UpdateFacts {
         wait: None,
@@ -116,7 +117,11 @@ mod tests {
 
     fn waiting(reason: WaitReason, update: UpdateFacts) -> UpdateFacts {
         UpdateFacts {
-            wait: Some(Wait::Timed { until: Timestamp::from_secs(60), seconds: 60, reason }),
+            wait: Some(Wait::Timed {
+                until: Timestamp::from_secs(60),
+                remaining: Duration::from_mins(1),
+                reason,
+            }),
             ..update
         }
     }

@@ -13,6 +13,7 @@
 use crate::round::write_only::MAX_DNS_LAG;
 use dynflare_core::Timestamp;
 use dynflare_core::saved_state::PastChange;
+use std::time::Duration;
 
 /// What was sent for a record.
 #[derive(Clone, Copy, Debug)]
@@ -36,7 +37,7 @@ impl ValueHistory<'_> {
     pub(super) fn may_be_stale(
         &self,
         servers: usize,
-        publication_time: u64,
+        publication_time: Duration,
         now: Timestamp,
     ) -> bool {
         let previous_request = self.other_failure_at.max(self.accepted_at);
@@ -100,8 +101,9 @@ mod tests {
 
     /// Whether two servers may be stale within the hour and after it, and one server after it.
     fn verdicts(history: &ValueHistory<'_>) -> [bool; 3] {
-        [(2, 3599), (2, 3600), (1, 3600)]
-            .map(|(servers, seconds)| history.may_be_stale(servers, 0, SENT.plus(seconds)))
+        [(2, 3599), (2, 3600), (1, 3600)].map(|(servers, seconds)| {
+            history.may_be_stale(servers, Duration::ZERO, SENT.plus(Duration::from_secs(seconds)))
+        })
     }
 
     #[test]
@@ -119,7 +121,7 @@ mod tests {
         let (a, b, c) = (values("a"), values("b"), values("c"));
         let changes = [change("a", "b")];
         let after_other_failure = |new, accepted, other_failed_values| ValueHistory {
-            accepted_at: Some(SENT.minus(86_400)),
+            accepted_at: Some(SENT.minus(Duration::from_hours(24))),
             other_failed_values,
             other_failure_at: Some(SENT),
             ..history(new, accepted, &[])
@@ -145,7 +147,15 @@ mod tests {
     fn a_slow_provider_extends_the_hour() {
         let (a, b, changes) = (values("a"), values("b"), [change("a", "b")]);
         let returned = history(&a, &b, &changes);
-        assert!(returned.may_be_stale(2, 1800, SENT.plus(5399)));
-        assert!(!returned.may_be_stale(2, 1800, SENT.plus(5400)));
+        assert!(returned.may_be_stale(
+            2,
+            Duration::from_mins(30),
+            SENT.plus(Duration::from_secs(5399))
+        ));
+        assert!(!returned.may_be_stale(
+            2,
+            Duration::from_mins(30),
+            SENT.plus(Duration::from_mins(90))
+        ));
     }
 }
