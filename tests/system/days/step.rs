@@ -33,7 +33,8 @@ impl Trouble {
 pub(super) enum Step {
     /// Lets this many minutes pass.
     Wait(u64),
-    /// The same without any checks, to shorten the test.
+    WaitSeconds(u64),
+    /// Lets this many minutes pass without any checks, to shorten the test.
     Skip(u64),
     /// Ends what has happened so far. The clock jumps, because the safety limits count the changes
     /// in an hour.

@@ -63,6 +63,12 @@ impl StatusReport {
             }
         }
 
+        // Once another provider has confirmed a new address, the unlisted hostnames try to follow.
+        // During Cloudflare's outage, they get their own error, which is part of that outage.
+        if text.contains("duckdns") {
+            messages.retain(|one| !(one.contains("unlisted") && one.contains("unavailable")));
+        }
+
         let is_outdated = text.contains(", but last had ");
         Some(Self {
             causes: messages.iter().map(|message| Cause::of(message)).collect(),

@@ -3,7 +3,7 @@
 use crate::days::accounts::{HOME, NAS};
 use crate::days::step::Step::{
     self, Begin, CheckNow, CorrectListed, CorrectUnlisted, Diagnose, End, NewAddresses, Parking,
-    Pause, PowerCut, Rest, Restart, SetTtl, Wait,
+    Pause, PowerCut, Rest, Restart, SetTtl, Wait, WaitSeconds,
 };
 use crate::days::step::Trouble::{
     self, FullOutage, Ipv4Outage, Ipv6Loss, ProviderOutage, ReadOnlyDomain, RevokedToken,
@@ -126,7 +126,7 @@ pub(crate) fn outdated_power_cut(random: &mut Random) -> Vec<Step> {
 /// The line drops for a single check while the provider fails.
 pub(crate) fn short_drop(random: &mut Random) -> Vec<Step> {
     let mut steps = begin(ProviderOutage);
-    steps.extend([Wait(17), Begin(FullOutage), CheckNow, Wait(1), End(FullOutage)]);
+    steps.extend([Wait(17), Begin(FullOutage), CheckNow, WaitSeconds(30), End(FullOutage)]);
     steps.extend([Wait(pick(&[6, 16], random)), End(ProviderOutage)]);
     steps
 }

@@ -3,7 +3,7 @@
 use super::config::{TaskCommand, UsageChange};
 use super::{MAIN, SimulatedHome, TICK};
 use crate::days::accounts::Account;
-use crate::days::clock::{HOUR, MINUTE};
+use crate::days::clock::{HOUR, MINUTE, SECOND};
 use crate::days::faults::FaultKind;
 use crate::days::referee::{Observation, Referee};
 use crate::days::servers::PARKING_ADDRESS;
@@ -24,6 +24,7 @@ impl<R: Referee> SimulatedHome<'_, R> {
 
         match step {
             Step::Wait(minutes) => self.pass(minutes * MINUTE),
+            Step::WaitSeconds(seconds) => self.pass(seconds * SECOND),
             Step::Skip(minutes) => self.now += minutes * MINUTE,
             Step::Rest => {
                 self.now += 50 * MINUTE;

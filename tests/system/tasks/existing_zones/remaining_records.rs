@@ -74,11 +74,25 @@ async fn a_script_reads_each_remark_about_a_wildcard_once() {
     assert_eq!(owner.run("update").await.exits(0).stdout, "");
 
     let owner = ZoneOwner::new("*=VPS+ home=4,6").await;
-    let added = owner.run("add new.example.org").await.exits(0);
+    let added = owner.run("add new.example.org?proxied=false").await.exits(0);
     let warnings: Vec<_> = added.stderr.split("warning: ").skip(1).collect();
-    assert_eq!(warnings.len(), 2, "{added:?}");
+    assert_eq!(warnings.len(), 1, "{added:?}");
     assert!(warnings[0].contains("will no longer point to"), "{added:?}");
-    assert!(warnings[1].contains("will no longer use Cloudflare's proxy"), "{added:?}");
+}
+
+#[dynflare_testkit::test]
+async fn accepting_the_target_of_a_wildcard_promises_no_further_ip_version() {
+    if !dynflare_testkit::requirements::installed(&["/usr/bin/python3"]) {
+        return;
+    }
+
+    let owner = ZoneOwner::new("*=>@ @=4").await;
+    let offer = ("Update them too? [y/n, or numbers]: ", "y");
+    let shown = owner.talk("add nas.example.org", &[offer], 0).await;
+
+    assert_eq!(owner.zone(), "*=>@ @=4 nas=4");
+    assert!(shown.contains("no AAAA record is added"), "{shown}");
+    assert!(!shown.contains("2001:db8:1::7"), "{shown}");
 }
 
 #[dynflare_testkit::test]

@@ -14,8 +14,8 @@ const FOR_PEOPLE: &str = r"
 @=4+ www=4+                    | @ new  | Y/n proxy | @=44+ new=44+,66+ www=44+
 @=4+,6+ mail=4                 | @ vpn  | Y/n       | @=44+,66+ mail=44 vpn=44,66
 *=4+ mail=4                    | mail a | Y/n proxy | *=44+ a=44+ mail=44
-*=>@+ @=4+                     | nas    | y/n proxy | *=>@+ @=44+ nas=44+,66+
-*=>@ @=4                       | nas    | y/n       | *=>@ @=44 nas=44,66
+*=>@+ @=4+                     | nas    | y/n proxy | *=>@+ @=44+ nas=44+
+*=>@ @=4                       | nas    | y/n       | *=>@ @=44 nas=44
 home=6                         | home   |           | home=66
 @=4 www=>@                     | www @  |           | @=44 www=>@
 @=4 mail=4 www=>@              | www    | Y/n       | @=44 mail=44 www=>@
