@@ -108,7 +108,8 @@ impl<'a> Line<'a> {
     /// The durations that are rounded to the one after these words.
     pub(super) fn duration_after(&self, words: &str) -> Option<Range<Time>> {
         let rest = self.text.split_once(words)?.1;
-        let (number, unit) = parse_duration(rest.strip_prefix("up to ").unwrap_or(rest))?;
+        let rest = rest.trim_start_matches("up to ").trim_start_matches("at least ");
+        let (number, unit) = parse_duration(rest)?;
         Some(number * unit..(number + 1) * unit)
     }
 }

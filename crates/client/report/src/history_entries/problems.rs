@@ -170,9 +170,14 @@ impl<'a> HistoryProblem<'a> {
             (true, false) => "records had",
             (true, true) => "records have had",
         };
-        let up_to = if self.is_outdated_time_uncertain { "up to " } else { "" };
+        let limit = match self.state {
+            _ if self.is_outdated_time_uncertain => "up to ",
+            // The record has probably kept that address while Dynflare was not running.
+            ProblemState::Ended(ProblemEnd::Stopped) => "at least ",
+            _ => "",
+        };
         let duration = format_rounded_duration(Duration::from_secs(self.outdated_seconds));
-        Some(format!("{subject} an old address for {up_to}{duration}"))
+        Some(format!("{subject} an old address for {limit}{duration}"))
     }
 }
 

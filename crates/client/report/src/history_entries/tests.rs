@@ -334,3 +334,13 @@ fn a_clock_that_was_ahead_leaves_no_gap() {
         "it was corrected"
     );
 }
+
+#[test]
+fn a_power_cut_leaves_open_how_long_a_record_had_an_old_address() {
+    let mut problem = outage(Timestamp::EPOCH, Timestamp::from_secs(600));
+    problem.end = Some(ProblemEnd::Stopped);
+    let event = HistoryEvent::of_problem((LINE, problem));
+
+    let lines = lines(&[HistoryEvent { outdated_for: NonZeroU64::new(300), ..event }]);
+    assert!(lines[0].ends_with("had an old address for at least 5 minutes"), "{lines:?}");
+}
