@@ -199,3 +199,11 @@ async fn provider_only_asks_cloudflare_first_then_the_users_source_and_no_others
         "the user's own source is used instead"
     );
 }
+
+#[dynflare_testkit::test]
+async fn the_hint_for_a_quorum_that_is_too_large_names_the_privacy() {
+    let ran = run_with_preset(BOTH, &["check", "--quorum", "3"]).await.exits(2);
+    assert!(ran.stderr.contains("`privacy` excludes the public IP lookup services"), "{ran:?}");
+
+    run_with_preset(BOTH, &["check", "--quorum", "3", "--privacy", "open"]).await.exits(0);
+}

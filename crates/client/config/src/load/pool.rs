@@ -41,7 +41,7 @@ impl ConfigReader<'_> {
         if max_operators < quorum {
             let message =
                 format!("`quorum` is {quorum}, but `pool` has {}", operator_count(max_operators));
-            return self.refuse_pool(message, pool_hint(max_operators));
+            return self.refuse_pool(message, pool_hint(max_operators, allowed));
         }
 
         for family in Family::BOTH {
@@ -71,7 +71,7 @@ impl ConfigReader<'_> {
                     "`quorum` is {quorum}, but `pool` has {count} for {family}, which {key} \
                      requires"
                 );
-                self.refuse_pool(message, pool_hint(operators));
+                self.refuse_pool(message, pool_hint(operators, allowed));
             }
         }
     }
@@ -91,8 +91,13 @@ fn operator_count(operators: usize) -> String {
 }
 
 /// The hint for a pool with too few operators.
-fn pool_hint(operators: usize) -> String {
+fn pool_hint(operators: usize, allowed: Option<&AllowedOperators>) -> String {
     match operators {
+        1.. if allowed.is_some() => {
+            "`privacy` excludes the public IP lookup services; set it to `open`, or remove `panel` \
+             and `quorum`"
+                .to_owned()
+        }
         0 => "add sources with `trust = \"vote\"`".to_owned(),
         1 => "add sources that someone else runs, or set `quorum = 1` to trust a single one"
             .to_owned(),
