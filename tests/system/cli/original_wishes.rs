@@ -258,12 +258,15 @@ async fn init_mentions_privacy_before_it_asks_a_lookup_service() {
     let Some(reader) = Reader::new() else { return };
     let init = "dynflare init home.example.org --provider cloudflare --config new/dynflare.toml";
 
-    // The command waits for the token.
-    let command = reader.shell(&format!("exec {init} --token-file -")).stdin(Stdio::piped());
-    let mut waiting = reader.lab.spawn(LabHost::HOME, command);
-    waiting.warns("unless you start with `--privacy provider-only`").await;
-    assert_eq!(entries(&reader.lookups), [""; 0]);
-    waiting.kill();
+    // The command waits for the token. It would not save a pool from a variable.
+    for variable in ["", "DYNFLARE_POOL=ipify"] {
+        let line = format!("exec env {variable} {init} --token-file -");
+        let mut waiting =
+            reader.lab.spawn(LabHost::HOME, reader.shell(&line).stdin(Stdio::piped()));
+        waiting.warns("unless you start with `--privacy provider-only`").await;
+        assert_eq!(entries(&reader.lookups), [""; 0]);
+        waiting.kill();
+    }
 
     let ran =
         reader.paste(&format!("{init} --token-file cloudflare-token --privacy provider-only"));

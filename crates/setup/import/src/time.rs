@@ -192,7 +192,8 @@ impl ImportDraft {
         let fields = fields.split_whitespace().collect_vec();
         let expression = fields.join(" ").replace('?', "*");
         if fields.len() != 5 || !is_cron_expression(&expression) {
-            return self.report_ignored(scalar, "expected a cron expression with five fields");
+            return self
+                .report_ignored(scalar, "expected a valid cron expression with five fields");
         }
 
         match interval_minutes(&fields) {

@@ -253,8 +253,13 @@ fn mention_privacy(
     terminal: &TerminalSession<'_>,
 ) -> Result<(), EditError> {
     let settings = draft.settings_without_secrets()?;
-    if settings.general.privacy.origin != Origin::Default || settings.pool.origin != Origin::Default
-    {
+    let keeps_own_pool = match settings.pool.origin {
+        Origin::Default => false,
+        // The variable is not saved, so only a container still has it after the setup.
+        Origin::Variable(_) => arguments.starts_daemon,
+        Origin::File { .. } | Origin::Argument(_) => true,
+    };
+    if keeps_own_pool || settings.general.privacy.origin != Origin::Default {
         return Ok(());
     }
 
