@@ -11,8 +11,6 @@ use std::time::Duration;
 use ureq::Agent;
 use ureq::config::IpFamily;
 
-const TIMEOUT: Duration = Duration::from_secs(5);
-
 /// Five services that have different operators.
 const IPV4: &str = "4.ident.me api.ipify.org checkipv4.dedyn.io ipinfo.io/ip ipv4.icanhazip.com";
 const IPV6: &str =
@@ -70,7 +68,7 @@ impl Vote {
 fn ask(agent: &Agent, url: &str, family: Family) -> Result<IpAddr> {
     // Through a proxy, the service would see the proxy's address. A redirect could give an operator
     // a second vote.
-    let request = agent.get(url).config().timeout_global(Some(TIMEOUT));
+    let request = agent.get(url).config().timeout_global(Some(Duration::from_secs(5)));
     let request = request.proxy(None).max_redirects(0);
     let version = if family == Family::V4 { IpFamily::Ipv4Only } else { IpFamily::Ipv6Only };
 

@@ -105,7 +105,10 @@ fn read_token() -> Result<Option<String>> {
             // The message leaves out the path, because it may be the token by mistake.
             let text = fs::read_to_string(path)
                 .map_err(|error| format!("cannot read CLOUDFLARE_API_TOKEN_FILE: {error}"))?;
-            Ok(Some(text.trim_start_matches('\u{feff}').trim().to_owned()))
+            match text.trim_start_matches('\u{feff}').split_whitespace().collect::<Vec<_>>()[..] {
+                [token] => Ok(Some(token.to_owned())),
+                _ => Err("CLOUDFLARE_API_TOKEN_FILE must contain exactly one token".into()),
+            }
         }
     }
 }

@@ -12,6 +12,8 @@ fn run(line: &str) -> Output {
     let closed = port::refusing_tcp();
     let folder = Folder::new();
     folder.file("token", "\u{feff}s3cret\r\n");
+    folder.file("empty", "\n");
+    folder.file("notes", "s3cret\nfor the NAS\n");
 
     let mut command = Command::new(env!("CARGO_BIN_EXE_dynflare-minimal"));
     command.env_clear().current_dir(folder.path());
@@ -40,6 +42,8 @@ fn wrong_arguments_get_their_reason_and_exit_code_2() {
         (RECORD, "is not set"),
         (&format!("CLOUDFLARE_API_KEY=s3cret CLOUDFLARE_API_SECRET=s3cret {RECORD}"), "e-mail"),
         (&format!("CLOUDFLARE_API_TOKEN_FILE=s3cret {RECORD}"), "cannot read"),
+        (&format!("CLOUDFLARE_API_TOKEN_FILE=empty {RECORD}"), "exactly one token"),
+        (&format!("CLOUDFLARE_API_TOKEN_FILE=notes {RECORD}"), "exactly one token"),
         (&format!("CLOUDFLARE_API_TOKEN=s3cret CLOUDFLARE_API_TOKEN_FILE=token {RECORD}"), "both"),
     ] {
         let output = run(line);
