@@ -127,20 +127,6 @@ pub(super) fn run_apart(
     read_figures(command.args(["measure", until]).arg(program).args(arguments))
 }
 
-/// The same with these variables, for a program that ends by itself.
-pub(super) fn run_apart_with(
-    program: &Path,
-    arguments: &[&str],
-    variables: &[(&str, &str)],
-) -> Result<RunMeasurement, String> {
-    let mut words: Vec<_> =
-        variables.iter().map(|(name, value)| format!("{name}={value}")).collect();
-    words.push(program.display().to_string());
-
-    let words: Vec<_> = words.iter().map(String::as_str).chain(arguments.iter().copied()).collect();
-    run_apart(Path::new("/usr/bin/env"), &words, RunEnd::Exit)
-}
-
 /// Runs a command that prints [`RunMeasurement::figures`].
 pub(super) fn read_figures(command: &mut Command) -> Result<RunMeasurement, String> {
     let output = command

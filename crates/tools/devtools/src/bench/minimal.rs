@@ -4,7 +4,7 @@
 //! The client only trusts its bundled authorities. So a copy of its binary gets the name and the key
 //! of the test's authority in place of one of them, which changes neither its size nor its code.
 
-use crate::bench::child::{DurationStats, RunMeasurement, run_apart_with};
+use crate::bench::child::{self, DurationStats, RunMeasurement};
 use crate::bench::lookup_services::{BenchLookupServices, CLOUDFLARE_API, Reachable};
 use crate::bench::page::{milliseconds, verdict};
 use crate::bench::{ROUND_TRIP, runtime, size};
@@ -104,9 +104,7 @@ async fn measure(
         let id = cloudflare.add_record(ZONE, FakeRecord::new("A", HOSTNAME, "203.0.113.200"));
 
         let client = client.to_owned();
-        let variables = [("CLOUDFLARE_API_KEY", EMAIL), ("CLOUDFLARE_API_SECRET", KEY)];
-        let run =
-            tokio::task::spawn_blocking(move || run_apart_with(&client, &ARGUMENTS, &variables));
+        let run = tokio::task::spawn_blocking(move || run_once(&client));
         runs.push(run.await.map_err(|error| error.to_string())??);
 
         let found = cloudflare.contents(ZONE, HOSTNAME, "A");
@@ -116,6 +114,20 @@ async fn measure(
         cloudflare.remove_record(&id);
     }
     Ok(runs)
+}
+
+/// The kernel counts the memory of the starting process as the client's, and even
+/// [`child::run_apart`] needs more than the client. So GNU time starts it, and reports its memory.
+fn run_once(client: &Path) -> Result<RunMeasurement, String> {
+    let report = client.with_extension("memory");
+    let options = ["--format=%M".to_owned(), format!("--output={}", report.display())];
+    let arguments = [&options[..], &[client.display().to_string()], &ARGUMENTS.map(str::to_owned)];
+    let variables = [("CLOUDFLARE_API_KEY", EMAIL.into()), ("CLOUDFLARE_API_SECRET", KEY.into())];
+    let run = child::run(Path::new("/usr/bin/time"), &arguments.concat(), &variables)?;
+
+    let text = fs::read_to_string(report).map_err(|error| format!("GNU time: {error}"))?;
+    let kibibytes: u64 = text.trim().parse().map_err(|_| format!("GNU time reports `{text}`"))?;
+    Ok(RunMeasurement { memory: kibibytes << 10, ..run })
 }
 
 /// Returns a new authority, and a copy of the client that trusts it.
