@@ -102,11 +102,10 @@ impl User {
     fn has_a_skipped_family(&mut self) {
         self.configure(&[NAME]);
         if self.home.provider.kind == WriteOnly {
-            // Only a further lookup could show it.
-            self.expect_no_note(OTHER_IPV6);
-        } else {
-            self.expect_note(OTHER_IPV6);
+            // It takes a further lookup, which an idle check does not make.
+            assert_eq!(self.home.run(&["update", "--force"]).code, 0);
         }
+        self.expect_note(OTHER_IPV6);
 
         let doctor = self.home.run(&["doctor"]);
         assert!(doctor.code == 5 && doctor.text().starts_with("1 warning\n"), "{}", doctor.text());

@@ -14,6 +14,9 @@ const ALARM_CHECKS: usize = 3;
 const ALARM_TIME: Time = MINUTE;
 const GRACE: Time = 10 * MINUTE;
 
+/// The longest wait of an account after a temporary failure.
+const LONGEST_RETRY: Time = 5 * MINUTE;
+
 /// The time in which the status has shown one problem.
 #[derive(Debug)]
 pub(super) struct ShownProblem {
@@ -34,6 +37,8 @@ pub(super) struct ShownProblem {
     total_outdated: Time,
     /// Whether that includes a power cut, which the daemon lets start up to an hour early.
     has_outdated_gap: bool,
+    /// How much later than another account's records the outdated ones may have joined it.
+    lag: Time,
 }
 
 impl ShownProblem {
@@ -84,7 +89,9 @@ impl ShownProblem {
 
         let outdated = line.duration_after("old address for ").unwrap_or(0..1);
         let excess = if self.has_outdated_gap { HOUR } else { 0 };
-        if self.cause != Cause::UnlistedDomain && !matches(&outdated, self.outdated, excess) {
+        let least = self.outdated.saturating_sub(self.lag);
+        let excess = excess + (self.outdated - least);
+        if self.cause != Cause::UnlistedDomain && !matches(&outdated, least, excess) {
             return Err("a wrong time with an old address");
         }
         Ok(())
@@ -147,6 +154,11 @@ impl ShownProblems {
                 outdated: if has_outdated_gap { now - cut.start } else { 0 },
                 total_outdated: self.total_outdated,
                 has_outdated_gap,
+                lag: if report.has_two_accounts && cause == Cause::Line {
+                    LONGEST_RETRY
+                } else {
+                    0
+                },
             });
 
             // Once the line is back, an account keeps its last result until its next attempt.

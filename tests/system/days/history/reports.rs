@@ -40,6 +40,8 @@ impl Cause {
 pub(super) struct StatusReport {
     /// One for each error and warning.
     pub(super) causes: Vec<Cause>,
+    /// Whether the home also has Duck DNS, whose rounds can come at other times.
+    pub(super) has_two_accounts: bool,
     /// Whether a record has lost its address, which is no problem during the grace period.
     pub(super) has_lost_address: bool,
     /// Whether a record has an old address. `None` if the status cannot tell.
@@ -65,13 +67,22 @@ impl StatusReport {
 
         // Once another provider has confirmed a new address, the unlisted hostnames try to follow.
         // During Cloudflare's outage, they get their own error, which is part of that outage.
-        if text.contains("duckdns") {
+        let has_two_accounts = text.contains("duckdns");
+        if has_two_accounts {
             messages.retain(|one| !(one.contains("unlisted") && one.contains("unavailable")));
+        }
+
+        // After the first account's round, the other one still has the results of the outage, which
+        // a task may have worded differently.
+        let mut causes: Vec<_> = messages.iter().map(|message| Cause::of(message)).collect();
+        if has_two_accounts {
+            causes.dedup_by(|one, other| *one == Cause::Line && one == other);
         }
 
         let is_outdated = text.contains(", but last had ");
         Some(Self {
-            causes: messages.iter().map(|message| Cause::of(message)).collect(),
+            causes,
+            has_two_accounts,
             has_lost_address: text.contains("IP address is gone"),
             is_outdated: (is_outdated || !text.contains("cannot tell")).then_some(is_outdated),
             warns_of_silence: text.contains("no IP lookup service has answered"),

@@ -189,7 +189,9 @@ impl<'s> StepReferee<'s> {
         let Some(options) = self.refusal(wish) else { return };
         let name = wish.name();
 
-        let is_shown = text.contains(&name) && options.iter().all(|word| text.contains(word));
+        // A hint for a container names the setting's variable.
+        let has_option = |word: &&str| text.contains(word) || text.contains(&word.to_uppercase());
+        let is_shown = text.contains(&name) && options.iter().all(has_option);
         let problem = format!("there is no error that names {name} and {options:?}");
         self.expect(findings, promise, has_failed && is_shown, &problem);
     }

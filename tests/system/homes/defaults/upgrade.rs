@@ -118,7 +118,7 @@ fn a_running_installation_notices_nothing_of_an_upgrade() {
     let mut failures = 0;
     for ((saved, old), (new, transcript)) in &results {
         let differences = new.differences_from(old, saved.has_regular_requests(old));
-        if !differences.is_empty() {
+        if !differences.is_empty() && !saved.needs_step_for_mark(old, new) {
             let operation = if old.is_daemon { "as a daemon" } else { "from cron" };
             println!("{}\n  {operation}: {differences:?}\n{transcript}\n", saved.description);
             failures += 1;
@@ -198,6 +198,21 @@ impl SavedInstallation {
             files: files.collect(),
             records: records.collect(),
             sequels: Vec::new(),
+        })
+    }
+
+    /// Whether the changelog's step applies: the earlier version has updated a record with the
+    /// comment `dynflare:other`, and this one refuses it.
+    fn needs_step_for_mark(&self, old: &Sequel, new: &Sequel) -> bool {
+        let is_mark = |comment: &String| comment.to_lowercase().ends_with("other");
+        let state = self.files.get("state/memory.json").map_or("", String::as_str);
+
+        self.records.iter().any(|record| {
+            let error = format!("error: {}", record.name);
+            record.comment.as_ref().is_some_and(is_mark)
+                && state.contains(&record.content)
+                && new.problems.contains(&error)
+                && !old.problems.contains(&error)
         })
     }
 

@@ -3,6 +3,7 @@
 
 use super::home::MonthHome;
 use async_trait::async_trait;
+use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::{RecordChange, RrSetReplacement};
@@ -96,7 +97,14 @@ impl RecordAdapter for MonthHome {
         _: &ProviderZone,
         filter: RecordFilter<'_>,
     ) -> Result<Vec<Record>, Fault> {
-        let RecordFilter::Keys(keys) = filter else { unreachable!("a round asks for keys") };
+        // Before a deleted record is created again, the round may look for a wildcard.
+        let name = DomainName::parse("records.example.org").expect("a name");
+        let all = Family::BOTH.map(|family| RrSetKey { name: name.clone(), rtype: family.into() });
+        let keys = match filter {
+            RecordFilter::Keys(keys) => keys,
+            RecordFilter::All => &all,
+        };
+
         let record = |key: &RrSetKey| {
             let StoredRecord { address, option } = self.read(key)?;
             let comment = Some("dynflare".to_owned());
