@@ -94,6 +94,8 @@ struct RecordFacts {
     is_unread: bool,
     /// Whether a listing has left it out since the home last had an address for it.
     was_hidden: bool,
+    /// Whether the proxy has kept DNS from showing a difference in the last minute.
+    is_masked: bool,
 }
 
 impl RecordFacts {
@@ -189,6 +191,7 @@ impl Referee {
             overdue: 0,
             is_unread: false,
             was_hidden: false,
+            is_masked: false,
         });
         if is_creation {
             assert!(
@@ -305,6 +308,11 @@ impl Referee {
                 && is_name_proxied
                 && facts.seen != facts.in_dns
                 && (is_proxy_answering || !facts.in_dns.address.is_empty());
+
+            // The time for a check only starts once DNS shows the difference.
+            if std::mem::replace(&mut facts.is_masked, is_hidden) && !is_hidden {
+                facts.overdue = facts.overdue.min(1);
+            }
             let limit = CHECK_MINUTES + if is_hidden { AUDIT_MINUTES } else { 0 };
             assert!(
                 facts.overdue <= limit,
