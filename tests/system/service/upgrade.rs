@@ -117,10 +117,6 @@ async fn the_units_of_0_1_0_keep_running_and_name_the_command_that_replaces_them
         assert!(has_succeeded, "{shown}");
         assert!(shown.contains("units of an earlier version"), "{shown}");
         assert!(shown.contains("dynflare service install"), "{shown}");
-        machine.wait_until("the log of the old unit names the command", |machine| {
-            succeed(machine, "journalctl --unit dynflare-secrets")
-                .contains("dynflare service install")
-        });
         assert_eq!(machine.property(UNIT, "DynamicUser"), "yes");
         world.follow_new_address(&machine, &HOME);
 

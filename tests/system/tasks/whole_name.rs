@@ -36,7 +36,7 @@ async fn a_record_of_the_other_family_is_named_and_only_deleted_on_request() {
 }
 
 #[dynflare_testkit::test]
-async fn a_name_below_a_proxied_wildcard_only_becomes_public_with_consent_or_a_warning() {
+async fn a_name_below_a_proxied_wildcard_only_becomes_public_with_consent() {
     let home = home_with([FakeRecord::new("A", "*.example.org", ADDRESS).proxied()]).await;
     for option in ["proxied=true", "proxied=false", "source=192.168.1.5"] {
         let ran = home.type_in(&format!("add shop.example.org {option} --dry-run")).await.exits(0);
@@ -54,8 +54,8 @@ async fn a_name_below_a_proxied_wildcard_only_becomes_public_with_consent_or_a_w
         assert_eq!(home.record(name).map(|record| record.proxied), Some(is_proxied), "{shown}");
     }
 
-    assert_says(&home.type_in("add shop.example.org").await.exits(0), BECOMES_PUBLIC);
-    assert_eq!(shop_records(&home.lab), ["A"]);
+    assert_says(&home.type_in("add shop.example.org").await.exits(1), "proxied=false");
+    assert_eq!(shop_records(&home.lab), [""; 0]);
 }
 
 #[dynflare_testkit::test]
