@@ -46,7 +46,7 @@ async fn status_check_prints_one_line_and_sets_the_exit_code() {
         "{healthy:?}"
     );
     daemon.status.send_modify(|status| {
-        Arc::make_mut(status).healthy_until = now().minus(Duration::from_secs(1))
+        Arc::make_mut(status).healthy_until = now().minus(Duration::from_secs(1));
     });
     let sick = daemon.asked(&["status", "--check"]).await.exits(1);
     assert!(sick.stdout.starts_with("not healthy: last successful check "), "{sick:?}");

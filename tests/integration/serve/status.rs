@@ -20,7 +20,7 @@ async fn healthz_returns_200_for_a_healthy_daemon_and_503_with_the_reason_otherw
     let value: serde_json::Value = serde_json::from_str(body(&answer)).expect("JSON");
     assert_eq!((&value["healthy"], &value["why"]), (&true.into(), &serde_json::Value::Null));
     stage.status.send_modify(|status| {
-        Arc::make_mut(status).healthy_until = now().minus(Duration::from_secs(1))
+        Arc::make_mut(status).healthy_until = now().minus(Duration::from_secs(1));
     });
     let answer = stage.get("/healthz", "").await;
     assert!(answer.starts_with("HTTP/1.1 503 "), "{answer}");

@@ -120,8 +120,17 @@ impl Reader {
         std::os::unix::fs::symlink(BINARY, folder.path().join("bin/dynflare")).expect("a link");
 
         let pem = PemFiles::new(&identity);
-        let _servers = (services, resolver, bind, providers);
-        Some(Self { folder, cloudflare, lookups, duck_dns_queries, authority, pem, _servers, lab })
+        let servers = (services, resolver, bind, providers);
+        Some(Self {
+            folder,
+            cloudflare,
+            lookups,
+            duck_dns_queries,
+            authority,
+            pem,
+            _servers: servers,
+            lab,
+        })
     }
 
     /// The folder that stands for `/usr/local/bin`.
