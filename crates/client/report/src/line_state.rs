@@ -130,6 +130,14 @@ impl LineReports {
         self.0.get(path).is_some_and(|report| !is_line_up(report))
     }
 
+    /// Whether a lookup of this result has shown a fault of the network that is over by now.
+    pub fn has_recovered_since(&self, event: &RecordEvent) -> bool {
+        let works_now = |path| self.0.get(&path).is_some_and(|latest| is_line_up(latest));
+
+        let mut of_pool = event.detections.iter().filter(|report| report.named_source.is_none());
+        of_pool.any(|report| !is_line_up(report) && works_now(report.path()))
+    }
+
     pub(crate) fn outage(&self, uplink: Option<&str>) -> Option<&DetectionReport> {
         find_outage(Family::BOTH.into_iter().filter_map(|family| self.get(family, uplink)))
     }

@@ -3,14 +3,15 @@
 use super::reports::{Cause, Line};
 use super::script::Hostnames;
 use super::{HistoryHome, config, run_day};
-use crate::days::accounts::HOME;
+use crate::days::accounts::{DUCK_DNS, HOME};
 use crate::days::clock::{HOUR, MINUTE, SECOND};
-use crate::days::home::{MAIN, UNLISTED};
+use crate::days::home::config::NameConfig;
+use crate::days::home::{HomeReport, MAIN, UNLISTED};
 use crate::days::program::Operation;
 use crate::days::servers::{DnsBehavior, WebService};
 use crate::days::step::Step::{
     Begin, CheckNow, CorrectListed, CorrectUnlisted, End, NewAddresses, PowerCut, Restart, Stop,
-    Wait,
+    Wait, WaitSeconds,
 };
 use crate::days::step::Trouble::{
     FullOutage, Ipv6Loss, ProviderOutage, ReadOnlyDomain, RevokedToken,
@@ -109,6 +110,26 @@ fn a_nightly_reconnect_between_two_checks_only_turns_the_banner_amber() {
             );
         });
     }
+}
+
+/// Cloudflare's requests from the outage only time out after Duck DNS has been tried again.
+#[test]
+fn an_outage_stays_one_error_if_one_account_sees_its_end_before_the_other() {
+    let mut config = config(Hostnames::DualStack, "");
+    config.names.push(NameConfig::new(DUCK_DNS));
+
+    run_scripted(&[Operation::Daemon], |day| {
+        run_day(day, config.clone(), |home| {
+            home.take(&[Wait(5)]);
+            home.reports = &[HomeReport::StatusText];
+
+            for seconds in 9..=16 {
+                home.take(&[Begin(FullOutage), CheckNow, WaitSeconds(seconds), End(FullOutage)]);
+                home.take(&[Wait(2)]);
+            }
+            assert_eq!(home.problems(), [""; 0]);
+        })
+    });
 }
 
 /// Requests fall back to IPv4, so a broken IPv6 does not excuse the provider.

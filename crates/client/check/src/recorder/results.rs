@@ -81,7 +81,12 @@ impl Recorder {
                     event.entry.is_behind_cgnat = self.daemon.cgnat.is_some();
                     note_requester(event, &facts.settings.records[index]);
                     let outcome = self.note_attempt(index, event, facts.now.wall);
-                    (outcome, !self.is_excused(index, outcome, arrival))
+
+                    // A slow provider can deliver a result from an outage after another account
+                    // has seen its end. Each IP version would then get an error of its own.
+                    let is_stale = outcome == AttemptOutcome::NotAgreed
+                        && self.lines.has_recovered_since(event);
+                    (outcome, !is_stale && !self.is_excused(index, outcome, arrival))
                 }
                 Closer::Cron { .. } | Closer::Task { .. } => {
                     (self.records[index].note_attempt(event, translate::wait_outcome(event)), true)
