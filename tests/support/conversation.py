@@ -13,7 +13,6 @@ import struct
 import subprocess
 import sys
 import termios
-import urllib.request
 
 # Generous: a machine may be slow, and what does not come within that does not come.
 LIMIT = 60
@@ -59,6 +58,9 @@ for text, answer in steps:
             sys.exit(f"ended before {text!r}: {shown.decode()}")
     seen = shown.find(text.encode(), seen) + len(text.encode())
     if answer.startswith("GET "):
+        # Few conversations need this module, and it doubles the time that the script needs to start.
+        import urllib.request
+
         urllib.request.build_opener(urllib.request.ProxyHandler({})).open(answer[4:]).close()
         continue
     os.write(mine, b"\x03" if answer == "^C" else answer.encode() + b"\r")

@@ -8,6 +8,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Instant;
 
+/// The folders in which wrappers are found, and find their own programs.
+const WRAPPER_PATH: &str = "/usr/sbin:/usr/bin:/sbin:/bin";
+
 /// A program with its arguments. It only has the variables that the test sets, and no input.
 #[derive(Debug, Default)]
 #[must_use]
@@ -117,8 +120,8 @@ impl TestCommand {
     pub fn into_command(self) -> Command {
         let mut command;
         if let Some((wrapper, arguments)) = self.wrapper.split_first() {
-            command = Command::new(wrapper);
-            command.env_clear().env("PATH", "/usr/sbin:/usr/bin:/sbin:/bin");
+            command = Command::new(find_wrapper(wrapper));
+            command.env_clear().env("PATH", WRAPPER_PATH);
             command.args(arguments).args(["env", "-i"]);
             for (name, value) in self.variables {
                 command.arg([name, value].join(OsStr::new("=")));
@@ -136,6 +139,13 @@ impl TestCommand {
         command.stdout(self.stdout.unwrap_or_else(Stdio::piped)).stderr(Stdio::piped());
         command
     }
+}
+
+/// To search another `PATH` than its own, the standard library would fork the whole test program.
+/// That is slow, and the simulations start thousands of commands.
+fn find_wrapper(name: &OsStr) -> PathBuf {
+    let mut candidates = std::env::split_paths(WRAPPER_PATH).map(|folder| folder.join(name));
+    candidates.find(|file| file.is_file()).unwrap_or_else(|| name.into())
 }
 
 #[cfg(test)]
