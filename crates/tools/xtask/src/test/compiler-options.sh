@@ -8,9 +8,12 @@ if [ "${CARGO_BIN_NAME:-}" = dynflare ] && [ "$(uname)" = Linux ]; then
 	set -- "$@" -Crelocation-model=static -Cstrip=symbols
 fi
 
-# The simulations spend most of their time in the core. A second optimization pass takes longer than they gain from it.
-if [ "${CARGO_PKG_NAME:-}" = dynflare-core ]; then
+# The simulations spend most of their time in the core, and each start of the program needs the parsers.
+# A second optimization pass takes longer than they gain from it.
+case ${CARGO_PKG_NAME:-} in
+dynflare-core | clap_builder | http | serde_json | tokio | toml | toml_parser | winnow)
 	set -- "$@" -Copt-level=1 -Clto=off
-fi
+	;;
+esac
 
 exec "$@"
