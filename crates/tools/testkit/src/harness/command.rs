@@ -9,7 +9,7 @@ use std::process::{Command, Stdio};
 use std::time::Instant;
 
 /// The folders in which wrappers are found, and find their own programs.
-const WRAPPER_PATH: &str = "/usr/sbin:/usr/bin:/sbin:/bin";
+const WRAPPER_FOLDERS: [&str; 4] = ["/usr/sbin", "/usr/bin", "/sbin", "/bin"];
 
 /// A program with its arguments. It only has the variables that the test sets, and no input.
 #[derive(Debug, Default)]
@@ -121,7 +121,7 @@ impl TestCommand {
         let mut command;
         if let Some((wrapper, arguments)) = self.wrapper.split_first() {
             command = Command::new(find_wrapper(wrapper));
-            command.env_clear().env("PATH", WRAPPER_PATH);
+            command.env_clear().env("PATH", WRAPPER_FOLDERS.join(":"));
             command.args(arguments).args(["env", "-i"]);
             for (name, value) in self.variables {
                 command.arg([name, value].join(OsStr::new("=")));
@@ -144,8 +144,8 @@ impl TestCommand {
 /// To search another `PATH` than its own, the standard library would fork the whole test program.
 /// That is slow, and the simulations start thousands of commands.
 fn find_wrapper(name: &OsStr) -> PathBuf {
-    let mut candidates = std::env::split_paths(WRAPPER_PATH).map(|folder| folder.join(name));
-    candidates.find(|file| file.is_file()).unwrap_or_else(|| name.into())
+    let candidates = WRAPPER_FOLDERS.map(|folder| Path::new(folder).join(name));
+    candidates.into_iter().find(|file| file.is_file()).unwrap_or_else(|| name.into())
 }
 
 #[cfg(test)]
