@@ -239,7 +239,9 @@ async fn delete_on_stop_still_deletes_the_record() {
     let variables = format!("{}; DELETE_ON_STOP=true", FAVONIA.replace("home", "new"));
 
     let mut daemon = container.spawn("run", &variables);
-    daemon.logs_blocking("created");
+    daemon.logs_blocking("new.example.org A at cloudflare: created");
+    assert_eq!(container.address("new").as_deref(), Some(ADDRESS));
+
     daemon.signal(Signal::TERM);
     daemon.finish_blocking().exits(0);
     assert_eq!(container.address("new"), None);
