@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Instant;
 
-/// The folders in which wrappers are found, and find their own programs.
+/// The folders in which a wrapper is searched for. They are also its `PATH`.
 const WRAPPER_FOLDERS: [&str; 4] = ["/usr/sbin", "/usr/bin", "/sbin", "/bin"];
 
 /// A program with its arguments. It only has the variables that the test sets, and no input.
