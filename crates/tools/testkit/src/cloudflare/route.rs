@@ -131,12 +131,14 @@ fn list_records(
 ) -> Result<Response<Bytes>, FakeApiError> {
     let (number, per_page) = query.page(1, 100, 5_000_000)?;
     let name = query.get("name.exact").or_else(|| query.get("name")).map(str::to_ascii_lowercase);
+    let is_proxied = query.get("proxied").map(|value| value == "true");
     let hits: Vec<Value> = state.zones[zone]
         .records
         .iter()
         .filter(|record| name.as_ref().is_none_or(|name| record.name.eq_ignore_ascii_case(name)))
         .filter(|record| query.get("type").is_none_or(|rtype| record.rtype == rtype))
         .filter(|record| query.get("content").is_none_or(|content| record.content == content))
+        .filter(|record| is_proxied.is_none_or(|is_proxied| record.proxied == is_proxied))
         .map(FakeRecord::json)
         .collect();
     Ok(slice(hits, number, per_page))

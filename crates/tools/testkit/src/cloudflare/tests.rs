@@ -95,3 +95,20 @@ fn a_token_sees_only_the_zones_of_its_account() {
         body["result"].as_array().expect("a list").iter().map(|zone| &zone["name"]).collect();
     assert_eq!(names, ["example.com"]);
 }
+
+#[test]
+fn a_page_has_100_records_and_the_filter_for_the_proxy_comes_first() {
+    let (fake, zone) = fake();
+    for number in 0..101 {
+        let name = format!("host{number}.example.org");
+        fake.add_record("example.org", FakeRecord::new("A", &name, "192.0.2.1"));
+    }
+    fake.add_record("example.org", FakeRecord::new("A", "www.example.org", "192.0.2.1").proxied());
+
+    let count = |query: &str| {
+        let path = format!("/zones/{zone}/dns_records?{query}");
+        ask(&fake, Method::GET, &path, &Value::Null).1["result"].as_array().map(Vec::len)
+    };
+    let counts = ["", "page=2", "proxied=true", "proxied=false&page=2"].map(count);
+    assert_eq!(counts, [100, 2, 1, 1].map(Some));
+}
