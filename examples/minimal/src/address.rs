@@ -2,10 +2,9 @@
 
 use crate::Result;
 use dynflare_core::address::{Family, check_publishable};
-use dynflare_core::quorum::{Ballot, Opinion, QuorumRules, VotingRule, count_votes};
 use std::collections::BTreeSet;
 use std::net::IpAddr;
-use std::sync::mpsc::{self, Receiver};
+use std::sync::mpsc;
 use std::thread;
 use std::time::Duration;
 use ureq::Agent;
@@ -16,53 +15,37 @@ const IPV4: &str = "4.ident.me api.ipify.org checkipv4.dedyn.io ipinfo.io/ip ipv
 const IPV6: &str =
     "6.ident.me api6.ipify.org checkipv6.dedyn.io v6.ipinfo.io/ip ipv6.icanhazip.com";
 
-/// A vote whose requests are on their way.
-pub(crate) struct Vote {
-    urls: Vec<String>,
-    /// Each answer comes with the position of its URL.
-    answers: Receiver<(usize, Result<IpAddr>)>,
-}
-
-impl Vote {
-    /// Asks the user's own services, or else the five public ones, all at once.
-    pub(crate) fn start(agent: &Agent, family: Family, own_services: &BTreeSet<String>) -> Self {
-        let mut urls = Vec::from_iter(own_services.iter().cloned());
-        if urls.is_empty() {
-            let services = if family == Family::V4 { IPV4 } else { IPV6 };
-            urls.extend(services.split(' ').map(|service| format!("https://{service}")));
-        }
-
-        let (sender, answers) = mpsc::channel();
-        for (index, url) in urls.iter().cloned().enumerate() {
-            let (agent, sender) = (agent.clone(), sender.clone());
-            thread::spawn(move || sender.send((index, ask(&agent, &url, family))).is_ok());
-        }
-        Self { urls, answers }
+/// Asks the user's own services, or else the five public ones, all at once. Returns an address as
+/// soon as more than half of them have reported it.
+pub(crate) fn vote(agent: &Agent, family: Family, mut urls: BTreeSet<String>) -> Result<IpAddr> {
+    if urls.is_empty() {
+        let services = if family == Family::V4 { IPV4 } else { IPV6 };
+        urls.extend(services.split(' ').map(|service| format!("https://{service}")));
     }
+    let majority = urls.len() / 2 + 1;
 
-    /// Returns an address as soon as most of the services agree on it.
-    pub(crate) fn wait(self) -> Result<IpAddr> {
-        let rules = QuorumRules::new(Some(self.urls.len()), None, VotingRule::Majority)?;
+    let (sender, answers) = mpsc::channel();
+    for url in urls {
+        let (agent, sender) = (agent.clone(), sender.clone());
+        thread::spawn(move || sender.send((host_of(&url), ask(&agent, &url, family))).is_ok());
+    }
+    drop(sender); // Otherwise, the loop below would wait for it.
 
-        let mut ballots = Vec::new();
-        let mut lines = vec!["no majority of the services agrees".to_owned()];
-        for (index, answer) in self.answers {
-            let host = host_of(&self.urls[index]);
-            match answer {
-                Ok(address) => {
-                    let opinion = Opinion::Address(address);
-                    ballots.push(Ballot { source: index, operator: index, opinion });
-                    lines.push(format!("{host}: {address}"));
+    let mut votes = Vec::new();
+    let mut lines = vec!["no majority of the services agrees".to_owned()];
+    for (host, answer) in answers {
+        match answer {
+            Ok(address) => {
+                votes.push(address);
+                if votes.iter().filter(|vote| **vote == address).count() >= majority {
+                    return Ok(address);
                 }
-                Err(error) => lines.push(format!("{host}: {error}")),
+                lines.push(format!("{host}: {address}"));
             }
-
-            if let Some(Opinion::Address(address)) = count_votes(&ballots, &rules).agreed() {
-                return Ok(address);
-            }
+            Err(error) => lines.push(format!("{host}: {error}")),
         }
-        Err(lines.join("\n  ").into())
     }
+    Err(lines.join("\n  ").into())
 }
 
 fn ask(agent: &Agent, url: &str, family: Family) -> Result<IpAddr> {

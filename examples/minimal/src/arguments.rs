@@ -7,36 +7,39 @@ use std::collections::BTreeSet;
 use std::{env, fs};
 
 pub(crate) const USAGE: &str = "usage: CLOUDFLARE_API_TOKEN=… dynflare-minimal \
-                                -r cloudflare:ZONE:A|AAAA:NAME [-r …] [-s URL …]";
+                                -r cloudflare:ZONE:A|AAAA:NAME [-r …] [-s URL …] [-dry]";
 
 pub(crate) struct Arguments {
     pub(crate) records: BTreeSet<WantedRecord>,
     /// The URLs of the user's own IP lookup services. A repeated one has no second vote.
     pub(crate) services: BTreeSet<String>,
-    /// The HTTP headers that authorize a request to Cloudflare.
-    pub(crate) credentials: Vec<(&'static str, String)>,
+    pub(crate) is_dry_run: bool,
 }
 
 /// A name that should have this machine's address.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct WantedRecord {
     pub(crate) name: DomainName,
+    /// `A` or `AAAA`.
+    pub(crate) kind: String,
     pub(crate) family: Family,
     pub(crate) zone: DomainName,
 }
 
 impl Arguments {
-    pub(crate) fn read() -> Result<Self> {
+    pub(crate) fn parse(mut words: impl Iterator<Item = String>) -> Result<Self> {
         let mut records = BTreeSet::new();
         let mut services = BTreeSet::new();
-        let mut words = env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned());
+        let mut is_dry_run = false;
         while let Some(option) = words.next() {
-            match (option.as_str(), words.next()) {
-                ("-r", Some(list)) => records.extend(parse_records(&list)?),
-                ("-s", Some(url)) if url.starts_with("https://") => drop(services.insert(url)),
-                ("-r", None) => return Err("`-r` needs a record".into()),
-                ("-s", _) => return Err("`-s` needs a URL that starts with https://".into()),
-                _ => return Err("the only options are `-r` and `-s`".into()),
+            match option.as_str() {
+                "-r" => records.extend(parse_records(&words.next().ok_or("`-r` needs a record")?)?),
+                "-s" => {
+                    let url = words.next().filter(|url| url.starts_with("https://"));
+                    services.insert(url.ok_or("`-s` needs a URL that starts with https://")?);
+                }
+                "-dry" | "--dry-run" => is_dry_run = true,
+                _ => return Err("the only options are `-r`, `-s`, `-dry` and `--help`".into()),
             }
         }
 
@@ -45,7 +48,7 @@ impl Arguments {
             let list = variable("RECORDS").ok_or("no record is given with `-r` or in RECORDS")?;
             records.extend(parse_records(&list).map_err(|error| format!("RECORDS: {error}"))?);
         }
-        Ok(Self { records, services, credentials: read_credentials()? })
+        Ok(Self { records, services, is_dry_run })
     }
 }
 
@@ -57,30 +60,30 @@ fn parse_records(list: &str) -> Result<Vec<WantedRecord>> {
 
 impl WantedRecord {
     /// The name can be complete, relative to the zone, or `@` for the zone itself.
-    pub(crate) fn parse(text: &str) -> Result<Self> {
+    fn parse(text: &str) -> Result<Self> {
         if text.contains('?') {
             return Err("only the full program has options".into());
         }
         let parts: Vec<&str> = text.split(':').collect();
-        let ["cloudflare", zone, record_type, name] = parts[..] else {
+        let ["cloudflare", zone, kind, name] = parts[..] else {
             return Err("expected cloudflare:ZONE:TYPE:NAME".into());
         };
         if name.is_empty() {
             return Err("the name is empty; write `@` for the zone itself".into());
         }
-        let family = match record_type {
+        let family = match kind {
             "A" => Family::V4,
             "AAAA" => Family::V6,
             _ => return Err("the type must be A or AAAA".into()),
         };
 
         let zone = DomainName::parse(zone).map_err(|error| format!("wrong zone: {error}"))?;
-        Ok(Self { name: DomainName::parse_in(name, &zone)?, zone, family })
+        Ok(Self { name: DomainName::parse_in(name, &zone)?, kind: kind.to_owned(), family, zone })
     }
 }
 
-/// A token, or else the global API key with its e-mail address.
-fn read_credentials() -> Result<Vec<(&'static str, String)>> {
+/// The HTTP headers for a token, or else for the global API key with its e-mail address.
+pub(crate) fn read_credentials() -> Result<Vec<(&'static str, String)>> {
     if let Some(token) = read_token()? {
         return Ok(vec![("Authorization", format!("Bearer {token}"))]);
     }

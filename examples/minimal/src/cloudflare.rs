@@ -2,7 +2,6 @@
 
 use crate::Result;
 use dynflare_core::name::DomainName;
-use dynflare_core::record::{Record, RecordAttributes, RrSetKey};
 use serde_json::{Value, json};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -13,10 +12,14 @@ use ureq::{Agent, http::Request};
 pub(crate) const URL: &str = "https://api.cloudflare.com/client/v4";
 const TIMEOUT: Duration = Duration::from_secs(15);
 
-/// The number of records in one response.
-const PAGE_SIZE: usize = 5000;
+pub(crate) struct Record {
+    id: String,
+    pub(crate) kind: String,
+    pub(crate) content: String,
+    pub(crate) is_proxied: bool,
+}
 
-pub(crate) struct CloudflareApi {
+pub(crate) struct Cloudflare {
     pub(crate) agent: Agent,
     url: String,
     /// The HTTP headers that authorize a request.
@@ -24,7 +27,7 @@ pub(crate) struct CloudflareApi {
     zone_ids: RefCell<BTreeMap<DomainName, String>>,
 }
 
-impl CloudflareApi {
+impl Cloudflare {
     pub(crate) fn new(agent: Agent, url: &str, credentials: Vec<(&'static str, String)>) -> Self {
         Self { agent, url: url.to_owned(), credentials, zone_ids: RefCell::default() }
     }
@@ -42,33 +45,18 @@ impl CloudflareApi {
         Ok(id)
     }
 
-    /// Returns the addresses and aliases of one name, or of the whole zone.
-    pub(crate) fn list(&self, zone: &str, name: Option<&DomainName>) -> Result<Vec<Record>> {
-        let filter = name.map_or_default(|name| format!("&name={name}"));
-
-        let mut records = Vec::new();
-        for page in 1.. {
-            let path = format!("zones/{zone}/dns_records?per_page={PAGE_SIZE}&page={page}{filter}");
-            let list = self.send("GET", &path, "")?;
-            let items = list.as_array().ok_or("Cloudflare has sent no list of records")?;
-
-            for item in items {
-                if matches!(item["type"].as_str(), Some("A" | "AAAA" | "CNAME")) {
-                    records.push(parse_record(item)?);
-                }
-            }
-            if items.len() < PAGE_SIZE {
-                break;
-            }
-        }
-        Ok(records)
+    /// Returns the first page of the records that match a filter, such as `name=home.example.org`.
+    pub(crate) fn list(&self, zone: &str, filter: &str) -> Result<Vec<Record>> {
+        let list = self.send("GET", &format!("zones/{zone}/dns_records?{filter}"), "")?;
+        let items = list.as_array().ok_or("Cloudflare has sent no list of records")?;
+        items.iter().map(parse_record).collect()
     }
 
-    pub(crate) fn add(&self, zone: &str, key: &RrSetKey, ip: IpAddr, proxy: bool) -> Result<()> {
-        // A TTL of 1 means "Auto".
+    /// Creates a record. Its TTL of 1 means "Auto".
+    pub(crate) fn add(&self, zone: &str, name: &DomainName, ip: IpAddr, proxy: bool) -> Result<()> {
+        let kind = if ip.is_ipv4() { "A" } else { "AAAA" };
         let body = json!({
-            "name": key.name.as_str(), "type": key.rtype.to_string(), "content": ip,
-            "proxied": proxy, "ttl": 1,
+            "name": name.as_str(), "type": kind, "content": ip, "proxied": proxy, "ttl": 1,
         });
         self.send("POST", &format!("zones/{zone}/dns_records"), &body.to_string()).map(drop)
     }
@@ -83,6 +71,9 @@ impl CloudflareApi {
     fn send(&self, method: &str, path: &str, body: &str) -> Result<Value> {
         let mut request = Request::builder().method(method).uri(format!("{}/{path}", self.url));
         for (header, value) in &self.credentials {
+            if !value.is_ascii() || value.contains(char::is_control) {
+                return Err("the credentials contain a line break or a special character".into());
+            }
             request = request.header(*header, value);
         }
         let request = request.header("Content-Type", "application/json").body(body)?;
@@ -94,22 +85,26 @@ impl CloudflareApi {
         let mut answer: Value =
             serde_json::from_str(&response.body_mut().read_to_string()?).unwrap_or_default();
         if answer["success"] != true {
-            let reason = answer["errors"][0]["message"].as_str().unwrap_or("no reason given");
-            let status = response.status();
+            let (status, reason) = (response.status(), reason_of(&answer["errors"][0]));
             return Err(format!("Cloudflare has answered with {status}: {reason}").into());
         }
         Ok(answer["result"].take())
     }
 }
 
+/// The message of an error can be vague, such as "Invalid request headers". Its chain says more.
+fn reason_of(error: &Value) -> String {
+    let message = error["error_chain"][0]["message"].as_str().or(error["message"].as_str());
+    let hint = if error["code"] == 6003 { "; check your token or API key" } else { "" };
+    format!("{}{hint}", message.unwrap_or("no reason given"))
+}
+
 fn parse_record(item: &Value) -> Result<Record> {
-    let name = DomainName::parse(&text(item, "name")?)?;
-    let rtype = text(item, "type")?.parse().map_err(|_| "Cloudflare has sent an unknown type")?;
     Ok(Record {
         id: text(item, "id")?,
-        key: RrSetKey { name, rtype },
-        content: text(item, "content")?,
-        attributes: RecordAttributes { proxied: item["proxied"].as_bool(), ..Default::default() },
+        kind: text(item, "type")?,
+        content: text(item, "content").unwrap_or_default(),
+        is_proxied: item["proxied"] == true,
     })
 }
 

@@ -7,13 +7,14 @@
 mod address;
 mod arguments;
 mod cloudflare;
+mod ipv6;
 #[cfg(test)]
 mod tests;
 mod update;
 
-use arguments::Arguments;
-use cloudflare::CloudflareApi;
-use std::process::ExitCode;
+use arguments::{Arguments, USAGE};
+use cloudflare::Cloudflare;
+use std::{env, process::ExitCode};
 use ureq::Agent;
 use ureq::tls::{RootCerts, TlsConfig};
 
@@ -23,16 +24,22 @@ type Result<T, E = Box<dyn std::error::Error + Send + Sync>> = std::result::Resu
 const BUFFER_SIZE: usize = 16 * 1024;
 
 fn main() -> ExitCode {
-    let Arguments { records, services, credentials } = match Arguments::read() {
-        Ok(arguments) => arguments,
-        Err(error) => {
-            eprintln!("error: {error}\n{}", arguments::USAGE);
+    if env::args_os().any(|word| word == "--help") {
+        println!("{USAGE}");
+        return ExitCode::SUCCESS;
+    }
+
+    let words = env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned());
+    let (args, credentials) = match (Arguments::parse(words), arguments::read_credentials()) {
+        (Ok(args), Ok(credentials)) => (args, credentials),
+        (Err(error), _) | (_, Err(error)) => {
+            eprintln!("error: {error}\n{USAGE}");
             return ExitCode::from(2);
         }
     };
 
-    let api = CloudflareApi::new(agent(RootCerts::WebPki), cloudflare::URL, credentials);
-    let errors = update::update_all(&api, &records, &services);
+    let api = Cloudflare::new(agent(RootCerts::WebPki), cloudflare::URL, credentials);
+    let errors = update::update_all(&api, &args, |change| println!("{change}"));
 
     for error in &errors {
         eprintln!("error: {error}");

@@ -1,18 +1,12 @@
 //! Compares the records with the address, and changes those that differ.
 
-use crate::Result;
-use crate::address::Vote;
-use crate::arguments::WantedRecord;
-use crate::cloudflare::CloudflareApi;
+use crate::arguments::{Arguments, WantedRecord};
+use crate::cloudflare::{Cloudflare, Record};
+use crate::{Result, address, ipv6};
 use dynflare_core::address::Family;
-use dynflare_core::desired::DesiredRrSet;
-use dynflare_core::plan::{KnownValues, PlanRefusal, RecordChange, plan_record_changes};
-use dynflare_core::record::{Record, RrSetKey};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::net::IpAddr;
-
-/// The addresses on which the services have agreed.
-type Addresses = BTreeMap<Family, IpAddr>;
+use std::{fs, thread};
 
 /// A wanted record, with everything that its name has at Cloudflare.
 struct ListedRecord<'a> {
@@ -21,103 +15,97 @@ struct ListedRecord<'a> {
     existing: Vec<Record>,
 }
 
-/// Updates the records, and returns the errors. A record that fails does not stop the others.
-pub(crate) fn update_all(
-    api: &CloudflareApi,
-    records: &BTreeSet<WantedRecord>,
-    services: &BTreeSet<String>,
-) -> Vec<String> {
-    let families: BTreeSet<Family> = records.iter().map(|record| record.family).collect();
-    let start = |family| (family, Vote::start(&api.agent, family, services));
-    let votes: Vec<_> = families.into_iter().map(start).collect();
+/// Prints each change, and returns the errors. A record that fails does not stop the others.
+pub(crate) fn update_all(api: &Cloudflare, args: &Arguments, print: impl Fn(&str)) -> Vec<String> {
+    let families: BTreeSet<Family> = args.records.iter().map(|record| record.family).collect();
+    let mut votes = Vec::new();
+    for family in families {
+        let (agent, services) = (api.agent.clone(), args.services.clone());
+        votes.push((family, thread::spawn(move || address::vote(&agent, family, services))));
+    }
 
     // The services answer while the records are read.
     let mut errors = Vec::new();
     let mut listed = Vec::new();
-    for wanted in records {
+    for wanted in &args.records {
         match ListedRecord::read(api, wanted) {
             Ok(record) => listed.push(record),
-            Err(error) => errors.push(format!("{} ({}): {error}", wanted.name, wanted.family)),
+            Err(error) => errors.push(format!("{} {}: {error}", wanted.name, wanted.kind)),
         }
     }
 
-    let mut addresses = Addresses::new();
     for (family, vote) in votes {
-        match vote.wait() {
-            Ok(address) => drop(addresses.insert(family, address)),
-            Err(error) => errors.push(format!("the {family} address is unknown: {error}")),
-        }
-    }
+        let address = match vote.join().expect("a vote does not panic") {
+            Ok(address) => address,
+            Err(error) => {
+                errors.push(format!("the {family} address is unknown: {error}"));
+                continue;
+            }
+        };
 
-    // New records come last, because only the updated ones show whether the address is hidden.
-    listed.sort_by_key(ListedRecord::is_new);
-    for record in listed.iter().filter(|record| addresses.contains_key(&record.wanted.family)) {
-        if let Err(error) = record.update(api, &addresses) {
-            errors.push(format!("{} ({}): {error}", record.wanted.name, record.wanted.family));
+        for record in listed.iter().filter(|record| record.wanted.family == family) {
+            let title = format!("{} {}", record.wanted.name, record.wanted.kind);
+            match record.update(api, address, args.is_dry_run) {
+                Ok(None) => {}
+                Ok(Some(change)) if args.is_dry_run => print(&format!("{title} would be {change}")),
+                Ok(Some(change)) => print(&format!("{title} was {change}")),
+                Err(error) => errors.push(format!("{title}: {error}")),
+            }
         }
     }
     errors
 }
 
 impl<'a> ListedRecord<'a> {
-    fn read(api: &CloudflareApi, wanted: &'a WantedRecord) -> Result<Self> {
+    fn read(api: &Cloudflare, wanted: &'a WantedRecord) -> Result<Self> {
         let zone_id = api.find_zone(&wanted.zone)?;
-        let existing = api.list(&zone_id, Some(&wanted.name))?;
+        let existing = api.list(&zone_id, &format!("name={}&per_page=5000", wanted.name))?;
         Ok(Self { wanted, zone_id, existing })
     }
 
-    fn is_new(&self) -> bool {
-        !self.existing.iter().any(|record| record.key.rtype == self.wanted.family.into())
-    }
-
-    /// Plans the change, and makes it.
-    fn update(&self, api: &CloudflareApi, addresses: &Addresses) -> Result<()> {
-        let address = addresses[&self.wanted.family];
-        let desired = DesiredRrSet::for_address(self.wanted.name.clone(), address);
-
-        // This program saves nothing, so it knows no values from earlier runs.
-        let ambiguous = "the name has several records of this type; delete all but one";
-        let plan = match plan_record_changes(&self.existing, &desired, &KnownValues::default()) {
-            Ok(plan) => plan,
-            Err(PlanRefusal::Cname(_)) => return Err("the name is an alias (CNAME)".into()),
-            Err(_) => return Err(ambiguous.into()),
+    /// Creates or changes the record if necessary, and describes that change.
+    fn update(&self, api: &Cloudflare, seen: IpAddr, is_dry_run: bool) -> Result<Option<String>> {
+        if self.existing.iter().any(|record| record.kind == "CNAME") {
+            return Err("the name is an alias (CNAME)".into());
+        }
+        let mut records = self.existing.iter().filter(|record| record.kind == self.wanted.kind);
+        let (record, None) = (records.next(), records.next()) else {
+            return Err("the name has several records of this type; delete all but one".into());
         };
 
-        match plan.steps.as_slice() {
-            [] => return Ok(()),
-            [RecordChange::Update { record, .. }] => api.change(&self.zone_id, record, address)?,
-            [RecordChange::Create { key, .. }] => self.create(api, key, addresses)?,
-            _ => return Err(ambiguous.into()),
-        }
+        let old = record.and_then(|record| record.content.parse().ok());
+        let table = fs::read_to_string(ipv6::TABLE).unwrap_or_default();
+        let new = ipv6::prefer_permanent(&table, seen, old);
 
-        println!("{}: {address}", desired.key);
-        Ok(())
+        match record {
+            Some(_) if old == Some(new) => Ok(None),
+            Some(record) => {
+                if !is_dry_run {
+                    api.change(&self.zone_id, record, new)?;
+                }
+                Ok(Some(format!("changed from {} to {new}", record.content)))
+            }
+            None => {
+                let is_proxied = self.choose_proxy(api)?;
+                if !is_dry_run {
+                    api.add(&self.zone_id, &self.wanted.name, new, is_proxied)?;
+                }
+                Ok(Some(format!("created with {new}")))
+            }
+        }
     }
 
-    fn create(&self, api: &CloudflareApi, key: &RrSetKey, addresses: &Addresses) -> Result<()> {
-        // If Cloudflare's proxy hides the name's other address, it must also hide this one.
-        let is_proxied = self.existing.iter().any(has_proxy);
-        if !is_proxied && is_hidden(&api.list(&self.zone_id, None)?, addresses) {
-            return Err("only proxied records have your IP address, and a direct record would \
-                        make it public; create the record in Cloudflare's dashboard"
+    /// Returns whether a new record gets Cloudflare's proxy. Refuses to create a direct record
+    /// beside proxied ones, because it could reveal the address that they hide.
+    fn choose_proxy(&self, api: &Cloudflare) -> Result<bool> {
+        if self.existing.iter().any(|record| record.is_proxied) {
+            return Ok(true);
+        }
+        if api.list(&self.zone_id, "proxied=true")?.iter().any(|record| record.is_proxied) {
+            return Err("the zone has proxied records, whose address a direct one could reveal; \
+                        create this record in Cloudflare's dashboard, with or without the proxy"
                 .into());
         }
-
-        api.add(&self.zone_id, key, addresses[&self.wanted.family], is_proxied)
+        Ok(false)
     }
-}
-
-/// Whether the zone has one of these addresses, and only behind the proxy. One proxied record hides
-/// all addresses of its name.
-fn is_hidden(zone: &[Record], addresses: &Addresses) -> bool {
-    let proxied = zone.iter().filter(|record| has_proxy(record));
-    let proxied_names: BTreeSet<_> = proxied.map(|record| &record.key.name).collect();
-
-    let is_ours = |record: &&Record| addresses.values().any(|ip| record.content.parse() == Ok(*ip));
-    let ours: Vec<_> = zone.iter().filter(is_ours).collect();
-    !ours.is_empty() && ours.iter().all(|record| proxied_names.contains(&record.key.name))
-}
-
-fn has_proxy(record: &Record) -> bool {
-    record.attributes.proxied == Some(true)
 }

@@ -33,7 +33,8 @@ fn run(line: &str) -> Output {
 fn wrong_arguments_get_their_reason_and_exit_code_2() {
     for (line, reason) in [
         ("", "no record"),
-        ("--dry-run", "the only options"),
+        ("-p", "the only options"),
+        ("-dry -r", "`-r` needs a record"),
         ("-r cloudflare:example.org:A:", "the name is empty"),
         ("-r cloudflare:example.org:TXT:home", "A or AAAA"),
         ("-r cloudflare:example.org:A:home?proxied=true", "only the full program has options"),
@@ -61,11 +62,21 @@ fn each_way_to_give_records_and_credentials_leads_to_a_request() {
         format!("CLOUDFLARE_API_KEY=me@example.com CLOUDFLARE_API_SECRET=s3cret {RECORD}"),
         format!("CLOUDFLARE_EMAIL=me@example.com CLOUDFLARE_API_KEY=s3cret {RECORD}"),
         format!("CLOUDFLARE_API_TOKEN_FILE=token RECORDS={records}"),
+        format!("CLOUDFLARE_API_TOKEN=s3cret -dry {RECORD}"),
     ] {
         let output = run(&line);
         let error = String::from_utf8_lossy(&output.stderr);
 
         assert_eq!(output.status.code(), Some(1), "{line}: {error}");
-        assert!(error.contains("example-subdomain.example.com (IPv4): Cloudflare: "), "{error}");
+        assert!(error.contains("example-subdomain.example.com A: Cloudflare: "), "{error}");
     }
+}
+
+#[test]
+fn help_prints_the_usage_without_records_or_credentials() {
+    let output = run("--help");
+    let usage = String::from_utf8_lossy(&output.stdout);
+
+    assert_eq!((output.status.code(), &output.stderr[..]), (Some(0), &[][..]));
+    assert!(usage.starts_with("usage: ") && usage.contains("-dry"), "{usage}");
 }
