@@ -12,6 +12,7 @@ mod packages;
 mod requirements;
 mod schema;
 mod source_files;
+mod stable_items;
 mod workflows;
 
 use std::fs;

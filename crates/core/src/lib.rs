@@ -1,5 +1,4 @@
-//! The decisions of Dynflare, without any side effects. `examples/minimal` in the repository is a
-//! small client that uses them.
+//! The decisions of Dynflare, without any side effects.
 //!
 //! A *round* detects this machine's IP address, compares it with the DNS records, and updates those
 //! that differ. The modules belong to its steps.
@@ -24,8 +23,8 @@
 //!
 //! # What is stable
 //!
-//! These items, which `examples/minimal` uses, keep working in later versions. Everything else may
-//! change in any version, and the changelog then says what to do.
+//! These items keep working in later versions, so that you can build your own client on them.
+//! Everything else may change in any version, and the changelog then says what to do.
 //!
 //! | module | stable items |
 //! |---|---|
