@@ -91,7 +91,8 @@ async fn a_block_page_is_no_reason_to_replace_the_credentials() {
     // A later check waits after the refusal, and only repeats its cause.
     let first = wait_for_page(&visitor, "does not come from the API").await;
     let later = visitor.submit(&page, "/check", "").await;
-    for status in [first, later] {
+    let findings = visitor.submit(&page, "/doctor", "").await;
+    for status in [first, later, findings] {
         status.shows(&["look for a proxy or login page"]);
         assert!(!status.body.contains("Replace the credentials"), "{}", status.body);
     }

@@ -112,7 +112,7 @@ impl ProviderQuery<'_> {
         let cleaner = self.settings.cleaner();
         let cause = fault_cause(fault, &cleaner);
         let hint = Hint::from(cleaner.clean(fault.hint.as_deref().unwrap_or(fault.class.remedy())));
-        if fault.class != FaultClass::Denied {
+        if fault.class != FaultClass::Denied || fault.is_from_gateway {
             return ProviderAnswer::Unreadable(Explanation::new(cause, hint));
         }
 

@@ -121,12 +121,23 @@ pub(super) fn check_credentials(
             updates_unlisted: settings.general.update_unlisted.value,
             now: dynflare_engine::now(),
         };
-        let source = settings.credential_sources.get(account);
+        let source = settings.credential_sources.get(account).filter(|_| !is_blocked(report));
         for finding in credential::judge(&facts, cleaner) {
             findings.push(with_source(finding, account, source));
         }
     }
     findings
+}
+
+/// Whether a page in front of the API has refused the request. Other credentials would not help.
+fn is_blocked(report: CredentialReport<'_>) -> bool {
+    match report {
+        CredentialReport::Refused(fault)
+        | CredentialReport::Permissions(CredentialPermissions { validity: Err(fault), .. }) => {
+            fault.is_from_gateway
+        }
+        _ => false,
+    }
 }
 
 /// Adds to the hint about an unusable credential where it is set.
