@@ -100,7 +100,10 @@ async fn addresses_are_found_in_any_text_and_forms_keep_their_values() {
         ("myself.duckdns.org and bücher.example.co.uk", "<domain> and <domain>"),
         ("/etc/nginx/shop.example.org.conf", "/etc/nginx/shop.<domain>.conf"),
         ("example.com-le-ssl.conf and nginx.conf", "<domain>.conf and nginx.conf"),
-        ("notexample.org in dynflare.toml, e.g. 0.8 s", "<domain> in dynflare.toml, e.g. 0.8 s"),
+        ("file:example.com-token and blog.example.com-ssl", "file:<domain> and <domain>"),
+        ("myself.duckdns.org-token and example.org_2", "<domain> and <domain>"),
+        ("notexample.org in dynflare.toml, 0.8 s", "<domain> in dynflare.toml, 0.8 s"),
+        ("Zone.DNS:Edit, since 0.16.0-beta", "Zone.DNS:Edit, since 0.16.0-beta"),
     ] {
         let code = format!(
             "(async text => {{

@@ -19,7 +19,6 @@ const showTitle = (() => {
 
   const DOMAIN_MASK = "••••••.•••";
   const WORD = /[\p{L}\p{M}\p{N}_-]+(?:\.[\p{L}\p{M}\p{N}_-]+)*/gu;
-  const TOP_LEVEL_DOMAIN = /\.(?:[\p{L}\p{M}]{2,}|xn--[\w-]+)$/u;
   // These look like domains: files, and Cloudflare's permission Zone.DNS.
   const OTHER_ENDING = /\.(?:conf|env|json|jsonl|lock|pem|service|sock|toml|txt|yaml|yml|DNS)$/;
 
@@ -48,9 +47,9 @@ const showTitle = (() => {
       }
     }
     for (const { 0: word, index } of text.matchAll(WORD)) {
-      // The name of a file can contain a domain, as in example.com.conf or example.com-le-ssl.conf.
+      // A domain can be a part of a longer word, as in example.com-token or example.com-le-ssl.conf.
       const name = word.replace(OTHER_ENDING, "");
-      if (name === word ? !TOP_LEVEL_DOMAIN.test(name) : !/\.\p{L}/u.test(name)) continue;
+      if (!/\.\p{L}/u.test(name)) continue;
       const start = index + domainStart(name);
       characters.fill("", start, index + name.length)[start] = DOMAIN_MASK;
     }
