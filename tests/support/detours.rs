@@ -1,28 +1,31 @@
 //! A detour changes nothing. Each seed gives a task in the web UI random answers, and runs it
 //! twice: straight through, and with detours. Both runs must end with the same files and records.
 //!
-//! The user gives each answer once, and otherwise only presses the main button of what comes back.
+//! The [`user`] gives the answers, and the [`referee`] judges what each form leads to.
 //! `DYNFLARE_TEST_PROGRAM` is the path of another build.
 
 pub(crate) mod home;
+mod referee;
 pub(crate) mod tab;
 mod task;
+pub(crate) mod token_server;
 mod user;
 
 use dynflare_core::pacing::random::Random;
 use futures_util::{StreamExt as _, stream};
-use home::{DetourHome, Outage};
+use home::{DetourHome, NotificationServer, Outage};
 use itertools::Itertools as _;
+use referee::PreviewPromise;
 use std::ops::Range;
 use tab::BrowserTab;
 pub(crate) use task::Resolver;
-use task::Task;
+use task::{Goal, Task};
 use user::User;
 
 const MOST_DETOURS: usize = 6;
 
 /// After this many forms, the user is going round in circles.
-const MOST_MOVES: usize = 30;
+const MOST_MOVES: usize = 50;
 
 /// The last request of a form that may fail. Few forms make more.
 const LAST_FAILING_REQUEST: u64 = 10;
@@ -39,9 +42,16 @@ enum Detour {
     ReadOnlyToken,
     FailedRequest,
     Outage,
+    /// The user first names the wrong server, with secrets for that one.
+    ChangedServer,
+    /// The user ticks everything, which fails. They go back, correct the ticks, and press Enter.
+    RemovedTick,
+    Enter,
+    /// The user abandons the task, and starts it again.
+    NewStart,
 }
 
-const DETOURS: [Detour; 8] = [
+const DETOURS: [Detour; 12] = [
     Detour::Back,
     Detour::Back,
     Detour::Reload,
@@ -50,6 +60,22 @@ const DETOURS: [Detour; 8] = [
     Detour::ReadOnlyToken,
     Detour::FailedRequest,
     Detour::Outage,
+    Detour::RemovedTick,
+    Detour::RemovedTick,
+    Detour::Enter,
+    Detour::NewStart,
+];
+
+/// A notification target needs no request to the provider, and has no question.
+const NOTIFICATION_DETOURS: [Detour; 8] = [
+    Detour::Back,
+    Detour::Reload,
+    Detour::DoubleClick,
+    Detour::EndedLogin,
+    Detour::ChangedServer,
+    Detour::ChangedServer,
+    Detour::ChangedServer,
+    Detour::NewStart,
 ];
 
 /// How a run has ended.
@@ -101,6 +127,8 @@ async fn walk(
 ) -> Result<(), String> {
     let random = &mut Random::new(!seed);
     let mut user = User::new(task, seed);
+    let possible: &[Detour] =
+        if matches!(task.goal, Goal::Notify { .. }) { &NOTIFICATION_DETOURS } else { &DETOURS };
 
     for _ in 0..MOST_MOVES {
         if tab.page().result.is_some() {
@@ -116,14 +144,28 @@ async fn walk(
         let mut detour = None;
         if detours > 0 && random.chance(2, 3) {
             detours -= 1;
-            detour = Some(task::pick(random, &DETOURS));
+            detour = Some(task::pick(random, possible));
         }
         tab.note(&detour.map_or_default(|detour| format!("({detour:?})")));
 
         match detour {
             Some(Detour::Back) if tab.can_go_back() => {
                 tab.back().await;
+                user.forget_answers();
                 continue;
+            }
+            Some(Detour::NewStart) => {
+                tab.open(&task.start_page()).await;
+                user.forget_answers();
+                continue;
+            }
+            Some(Detour::RemovedTick) if let Some((form, button)) = user::tick_everything(tab) => {
+                home.set_outage(Outage::FromRequest(0));
+                tab.submit(&form, &button).await;
+                home.set_outage(Outage::Nothing);
+
+                tab.back().await;
+                user.forget_answers();
             }
             Some(Detour::Reload) => {
                 tab.reload().await;
@@ -142,13 +184,26 @@ async fn walk(
             _ => {}
         }
 
-        let (form, button) = user.answer(tab).ok_or("a dead end")?;
+        let (mut form, mut button) = user.answer(tab).ok_or("a dead end")?;
+        let is_wrong = detour == Some(Detour::ChangedServer);
+        let server = if is_wrong { NotificationServer::Wrong } else { NotificationServer::Right };
+        user.name_server(&mut form, server, home);
+        if matches!(detour, Some(Detour::Enter | Detour::RemovedTick)) {
+            button = user::use_enter_key(&mut form, button);
+        }
+
+        let promise = PreviewPromise::of(tab, &form, &button, home);
         if detour == Some(Detour::DoubleClick) {
             tab.double_click(&form, &button).await;
         } else {
             tab.submit(&form, &button).await;
         }
         home.set_outage(Outage::Nothing);
+
+        referee::check_secrets(home)?;
+        if let Some(promise) = promise {
+            promise.check(home)?;
+        }
     }
     Err("the task does not end".to_owned())
 }

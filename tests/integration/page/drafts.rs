@@ -3,6 +3,7 @@
 
 use crate::support::detours::home::{DetourHome, NEW_TOKEN, Outage, SavedToken};
 use crate::support::detours::tab::BrowserTab;
+use crate::support::detours::token_server::TokenServer;
 use crate::support::detours::{Resolver, compare_runs};
 use dynflare_testkit::cloudflare::FakeRecord;
 use dynflare_testkit::home_zones::{ZONES, value};
@@ -37,6 +38,19 @@ async fn press_during_outage(home: &DetourHome, tab: &mut BrowserTab, label: &st
     tab.press(label, &[]).await;
     tab.response().shows(&["The configuration was not changed"]);
     home.set_outage(Outage::Nothing);
+}
+
+/// Whether the page says so outside of its folded parts.
+fn says_that_answers_apply(tab: &BrowserTab) -> bool {
+    let parts = tab.response().body.split("</details>");
+    let mut visible = parts.filter_map(|part| part.split("<details").next());
+    visible.any(|part| part.contains("your answers to the questions after this form still apply"))
+}
+
+/// The values of the ticked checkboxes with this name.
+fn ticks(tab: &BrowserTab, name: &str) -> Vec<String> {
+    let fields = tab.page().forms[0].fields.iter().filter(|field| field.name == name);
+    fields.filter_map(|field| field.value.clone()).collect()
 }
 
 /// The body of the request that agrees to the question on a page.
@@ -141,7 +155,7 @@ async fn a_reload_sends_no_request_and_a_retry_needs_no_second_consent() {
     let mut tab = home.log_in().await;
     add(&mut tab, "www.example.org").await;
     press_during_outage(&home, &mut tab, REPLACE).await;
-    tab.response().shows(&["your answers to the questions after this form still apply"]);
+    assert!(says_that_answers_apply(&tab), "{}", tab.response().body);
 
     home.lab.cloudflare.clear_log();
     let failure = tab.address();
@@ -149,6 +163,11 @@ async fn a_reload_sends_no_request_and_a_retry_needs_no_second_consent() {
     tab.back().await;
     tab.response().shows(&[REPLACE]);
     assert_eq!(home.lab.cloudflare.log(), []);
+
+    // This attempt fails before it reaches the question.
+    tab.open(&failure).await;
+    press_during_outage(&home, &mut tab, ADD).await;
+    assert!(says_that_answers_apply(&tab), "{}", tab.response().body);
 
     tab.open(&failure).await;
     tab.press(ADD, &[]).await;
@@ -174,7 +193,7 @@ async fn a_consent_does_not_count_for_another_record_or_another_hostname() {
 }
 
 #[dynflare_testkit::test]
-async fn a_retry_drops_a_site_that_has_moved_and_still_lets_future_sites_follow() {
+async fn a_retry_drops_a_site_that_has_moved_and_enter_does_not_let_future_sites_follow() {
     let home = DetourHome::start("@=OLD4 mail=OLD4 shop=OLD4", "", SavedToken::BothZones).await;
     let mut tab = home.log_in().await;
     let future = "Update all, and future sites too";
@@ -185,12 +204,56 @@ async fn a_retry_drops_a_site_that_has_moved_and_still_lets_future_sites_follow(
     tab.press(ADD, &[]).await;
     assert!(!tab.response().body.contains("shop.example.org"), "{}", tab.transcript);
     let first = &tab.page().forms[0].buttons[0];
-    assert!(first.is_main && first.label == future, "{}", tab.transcript);
+    assert!(first.is_main && first.label == "Update the ticked ones", "{}", tab.transcript);
+    assert_eq!(ticks(&tab, "also"), ["mail.example.org"]);
 
     tab.press(future, &[]).await;
     tab.press(REPLACE, &[]).await;
     assert_eq!(home.zone(), "@=4 mail=4 shop=VPS");
     assert!(home.config().contains("update_unlisted = true"));
+}
+
+#[dynflare_testkit::test]
+async fn a_new_start_forgets_the_ticks_of_an_abandoned_task_but_going_back_does_not() {
+    let home = DetourHome::start("@=4+ cloud=4+", "", SavedToken::BothZones).await;
+    let mut tab = home.log_in().await;
+    add(&mut tab, "vpn.example.org").await;
+    tab.response().shows(&["with or without the proxy, as you choose below"]);
+
+    let mut form = tab.page().forms[0].clone();
+    form.fields.retain(|field| field.name != "use_proxy");
+    home.set_outage(Outage::FromRequest(0));
+    tab.submit(&form, &form.buttons[0]).await;
+    home.set_outage(Outage::Nothing);
+
+    tab.back().await;
+    assert_eq!(ticks(&tab, "use_proxy"), [""; 0]);
+
+    add(&mut tab, "vpn.example.org").await;
+    assert_eq!(ticks(&tab, "use_proxy"), ["vpn.example.org"]);
+}
+
+#[dynflare_testkit::test]
+async fn the_key_of_an_abandoned_task_only_goes_to_its_own_server() {
+    let home = DetourHome::start("", "", SavedToken::BothZones).await;
+    let (first, second) = (TokenServer::start("other").await, TokenServer::start("other").await);
+    let mut tab = home.log_in().await;
+
+    tab.open("add").await;
+    tab.press(ADD, &[("names", "home.example.com"), ("provider", "powerdns")]).await;
+    tab.press(ADD, &[("server", first.base()), ("api_key", NEW_TOKEN)]).await;
+
+    tab.open("add").await;
+    tab.press(ADD, &[("names", "nas.example.com"), ("provider", "powerdns")]).await;
+    tab.press(ADD, &[("server", second.base())]).await;
+    tab.response().shows(&["ou have changed the server"]);
+    assert!(!tab.response().body.contains(KEPT), "{}", tab.transcript);
+    assert_eq!(second.take_requests(), "");
+
+    first.take_requests();
+    tab.back().await;
+    tab.press(ADD, &[("server", first.base())]).await;
+    assert!(first.take_requests().contains(NEW_TOKEN), "{}", tab.transcript);
 }
 
 #[dynflare_testkit::test]

@@ -1,6 +1,7 @@
 //! A daemon with the web UI, and a Cloudflare whose tokens and requests can fail.
 
 use super::tab::BrowserTab;
+use super::token_server::TokenServer;
 use crate::support::lab::Lab;
 use crate::support::program::BINARY;
 use crate::support::visitor::Visitor;
@@ -27,6 +28,32 @@ pub(crate) enum SavedToken {
     ReadOnly,
 }
 
+/// A server for notifications, with the secrets that the user enters for it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum NotificationServer {
+    Right,
+    /// It refuses its token, too.
+    Wrong,
+}
+
+impl NotificationServer {
+    pub(super) const ALL: [Self; 2] = [Self::Right, Self::Wrong];
+
+    pub(super) fn token(self) -> &'static str {
+        match self {
+            Self::Right => NEW_TOKEN,
+            Self::Wrong => "cfut_forTheWrongServer",
+        }
+    }
+
+    pub(super) fn topic(self) -> &'static str {
+        match self {
+            Self::Right => "right-topic",
+            Self::Wrong => "wrong-topic",
+        }
+    }
+}
+
 /// Which requests get the status 502.
 #[derive(Clone, Copy)]
 pub(crate) enum Outage {
@@ -43,6 +70,8 @@ pub(crate) struct DetourHome {
     saved_token: SavedToken,
     outage: Arc<Mutex<Outage>>,
     api: TestHttpServer,
+    right_server: TokenServer,
+    wrong_server: TokenServer,
     daemon: Option<TestProcess>,
 }
 
@@ -61,8 +90,16 @@ impl DetourHome {
 
         let outage = Arc::new(Mutex::new(Outage::Nothing));
         let api = failing_api(&lab, Arc::clone(&outage)).await;
-        let mut home =
-            Self { lab, visitor: Visitor::default(), saved_token, outage, api, daemon: None };
+        let mut home = Self {
+            lab,
+            visitor: Visitor::default(),
+            saved_token,
+            outage,
+            api,
+            right_server: TokenServer::start(NEW_TOKEN).await,
+            wrong_server: TokenServer::start("a token that nobody has").await,
+            daemon: None,
+        };
         home.restore_permissions();
         home.configure(entries);
         home.start_daemon(!entries.is_empty()).await;
@@ -115,6 +152,13 @@ impl DetourHome {
         tab
     }
 
+    pub(super) fn server(&self, server: NotificationServer) -> &TokenServer {
+        match server {
+            NotificationServer::Right => &self.right_server,
+            NotificationServer::Wrong => &self.wrong_server,
+        }
+    }
+
     pub(crate) fn set_outage(&self, outage: Outage) {
         *self.outage.lock().expect("no panic") = outage;
     }
@@ -152,7 +196,7 @@ impl DetourHome {
         read(&self.lab.folder.path().join("dynflare.toml"))
     }
 
-    fn records(&self) -> Vec<FakeRecord> {
+    pub(super) fn records(&self) -> Vec<FakeRecord> {
         ZONES.iter().flat_map(|zone| self.lab.cloudflare.records(zone)).collect()
     }
 
@@ -165,6 +209,7 @@ impl DetourHome {
     pub(super) fn snapshot(&self) -> String {
         let folder = self.lab.folder.path().display().to_string();
         let config = self.config().replace(&folder, "").replace(self.api.base(), "");
+        let config = config.replace(self.right_server.base(), "the right server");
 
         let records = self.records();
         let options = records

@@ -36,6 +36,10 @@ const CHANGES: [(&str, Option<(&str, &str)>); 6] = [
     ("Save", Some(("type", "AAAA"))),
 ];
 
+/// A notification service, and its field in which the user names the server.
+const SERVICES: [(&str, &str); 3] =
+    [("gotify", "base_url"), ("ntfy", "base_url"), ("ntfy", "topic")];
+
 #[derive(Debug)]
 pub(super) struct Task {
     pub(super) zones: &'static str,
@@ -50,6 +54,7 @@ pub(super) enum Goal {
     Add(String),
     Change(&'static str, Option<(&'static str, &'static str)>),
     ReplaceToken,
+    Notify { service: &'static str, server_key: &'static str },
 }
 
 impl Task {
@@ -63,11 +68,15 @@ impl Task {
             resolver,
         };
 
-        match random.below(10) {
+        match random.below(12) {
             0 => of_home(Goal::ReplaceToken),
             1 | 2 => {
                 let (button, setting) = pick(random, &CHANGES);
                 of_home(Goal::Change(button, setting))
+            }
+            3 | 4 => {
+                let (service, server_key) = pick(random, &SERVICES);
+                of_home(Goal::Notify { service, server_key })
             }
             _ => {
                 let (zones, label) = pick(random, &ADDITIONS);
@@ -88,6 +97,7 @@ impl Task {
             Goal::Add(_) => "add",
             Goal::Change(..) => "name?name=home.example.org",
             Goal::ReplaceToken => "credentials",
+            Goal::Notify { .. } => "notifications",
         }
         .to_owned()
     }

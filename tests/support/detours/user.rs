@@ -1,7 +1,7 @@
 //! A user who gives each answer once. After that, they trust what the page shows, and press its
-//! main button.
+//! main button. After Back or a new start, they answer again, but cannot copy their token again.
 
-use super::home::NEW_TOKEN;
+use super::home::{DetourHome, NEW_TOKEN, NotificationServer};
 use super::tab::BrowserTab;
 use super::task::{Goal, Resolver, Task, pick};
 use crate::support::web_page::{Button, Field, FieldKind, Form};
@@ -18,6 +18,10 @@ pub(super) struct User<'t> {
 impl<'t> User<'t> {
     pub(super) fn new(task: &'t Task, seed: u64) -> Self {
         Self { task, seed, answered: BTreeSet::new() }
+    }
+
+    pub(super) fn forget_answers(&mut self) {
+        self.answered.retain(|subject| subject == "token");
     }
 
     /// The form to send. `None` if the page leads nowhere.
@@ -37,6 +41,36 @@ impl<'t> User<'t> {
         Some((form, button))
     }
 
+    /// Names a server in the form for a notification target. For the right one, the user leaves each
+    /// secret empty that the page offers to keep.
+    pub(super) fn name_server(
+        &self,
+        form: &mut Form,
+        server: NotificationServer,
+        home: &DetourHome,
+    ) {
+        let Goal::Notify { service, server_key } = self.task.goal else { return };
+        let mut answers = vec![("notify".to_owned(), service.to_owned())];
+
+        for (key, secret) in [("topic", server.topic()), ("token", server.token())] {
+            let name = format!("{service}.{key}");
+            let is_offered = form.field(&format!("kept.{name}")).is_some();
+            if !is_offered || server == NotificationServer::Wrong {
+                answers.push((name, secret.to_owned()));
+            }
+        }
+
+        let path = if server_key == "topic" { server.topic() } else { "" };
+        let url = format!("{}/{path}", home.server(server).base());
+        answers.push((format!("{service}.{server_key}"), url));
+
+        for (name, answer) in answers {
+            if let Some(field) = form.fields.iter_mut().find(|field| field.name == name) {
+                field.value = Some(answer);
+            }
+        }
+    }
+
     /// Answers an offer that has a hostname which is new to the user. Returns the button to press,
     /// unless that is the main one.
     fn answer_offer(&mut self, form: &mut Form) -> Option<Button> {
@@ -49,7 +83,8 @@ impl<'t> User<'t> {
             has_changed |= self.first_answer(&name).is_some();
             offered.push((name, field));
         }
-        if !has_changed {
+        // No tick stands for the future sites, so that always needs its own button.
+        if !has_changed && selection != "future" {
             return None;
         }
 
@@ -61,6 +96,10 @@ impl<'t> User<'t> {
             && let Some(button) = button(selection)
         {
             return Some(button.clone());
+        }
+
+        if !has_changed {
+            return None;
         }
 
         let mut has_tick = false;
@@ -81,6 +120,7 @@ impl<'t> User<'t> {
             Goal::Add(name) => ("Add the hostname", Some(("names", name.as_str()))),
             Goal::Change(label, setting) => (*label, *setting),
             Goal::ReplaceToken => ("Check and save", None),
+            Goal::Notify { .. } => ("Test and save", None),
         };
         let mut buttons = forms.flat_map(|form| form.buttons.iter().map(move |one| (form, one)));
         let (form, button) = buttons.find(|(_, button)| button.label == label)?;
@@ -158,4 +198,39 @@ impl<'t> User<'t> {
 
 fn main_button(form: &Form) -> Option<&Button> {
     form.buttons.iter().find(|button| button.is_main)
+}
+
+/// Ticks every box of a question, and chooses the button that does the most. `None` if the page has
+/// no such box.
+pub(super) fn tick_everything(tab: &BrowserTab) -> Option<(Form, Button)> {
+    let mut form = tab.page().forms.iter().find(|form| form.action == "confirm")?.clone();
+    let future = form.buttons.iter().find(|button| button.value == "future");
+    let button = future.or(main_button(&form))?.clone();
+
+    let has_box = tick_boxes(&mut form, |_| true);
+    has_box.then_some((form, button))
+}
+
+/// The button that Enter presses, if the user can give the same answer in that way.
+pub(super) fn use_enter_key(form: &mut Form, button: Button) -> Button {
+    match (button.name.as_str(), button.value.as_str()) {
+        ("update", "all") => {
+            tick_boxes(form, |name| name == "also");
+        }
+        ("update", "ticked") | ("", _) => {}
+        _ => return button,
+    }
+    form.buttons[0].clone()
+}
+
+/// Returns whether the form has such a checkbox.
+fn tick_boxes(form: &mut Form, is_wanted: impl Fn(&str) -> bool) -> bool {
+    let mut has_box = false;
+    for field in form.fields.iter_mut().filter(|field| is_wanted(&field.name)) {
+        if let FieldKind::Checkbox(value) = &field.kind {
+            field.value = Some(value.clone());
+            has_box = true;
+        }
+    }
+    has_box
 }

@@ -59,6 +59,42 @@ async fn a_name_below_a_proxied_wildcard_only_becomes_public_with_consent() {
 }
 
 #[dynflare_testkit::test]
+async fn a_name_that_leaves_the_proxy_of_its_wildcard_is_said_to_point_directly() {
+    let home = home_with([FakeRecord::new("A", "*.example.org", ADDRESS).proxied()]).await;
+
+    let preview = home.type_in("add shop.example.org proxied=false --dry-run").await.exits(0);
+    assert_says(&preview, "(from *.example.org), and will point directly to 203.0.113.7");
+}
+
+#[dynflare_testkit::test]
+async fn each_answer_to_a_removal_below_a_wildcard_does_what_the_question_says() {
+    for (answer, own_addresses) in [("", &[ADDRESS][..]), ("y", &[])] {
+        let home = home_with([]).await;
+        home.type_in("add *.example.org shop.example.org").await.exits(0);
+
+        let steps = [("Delete these DNS records too? [y/N]: ", answer)];
+        let Some((shown, code, _)) = talk("dumb", &home.words(&["remove", SHOP]), &steps).await
+        else {
+            return;
+        };
+        assert_eq!(code, 0, "{shown}");
+        let shown = shown.split_whitespace().collect::<Vec<_>>().join(" ");
+        for effect in [
+            "if you delete its records, shop.example.org will still point to 203.0.113.7 (from *.",
+            "If you keep the DNS records of shop.example.org, they override the wildcard, and will \
+             still lead to your old IP address",
+        ] {
+            assert!(shown.contains(effect), "{shown}");
+        }
+
+        (0..5).for_each(|source| home.lab.say(source, "203.0.113.8"));
+        home.type_in("update").await.exits(0);
+        assert_eq!(home.addresses("*.example.org"), ["203.0.113.8"]);
+        assert_eq!(home.addresses(SHOP), own_addresses);
+    }
+}
+
+#[dynflare_testkit::test]
 async fn a_moved_name_keeps_its_proxy_or_gets_a_warning() {
     let Some(knot) = TestNameServer::start(NameServerKind::Knot) else { return };
     let home = home_with([FakeRecord::new("A", SHOP, ADDRESS).proxied()]).await;

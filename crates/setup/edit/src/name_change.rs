@@ -39,6 +39,12 @@ impl AnswerChange {
                 .is_some_and(|after| after.is_proxied() && after.wildcard.is_none())
     }
 
+    /// Whether the name loses its own records, so that a wildcard answers for it.
+    pub(super) fn falls_back_to_wildcard(&self) -> bool {
+        self.before.as_ref().is_some_and(NameAnswer::has_own_records)
+            && self.after.as_ref().is_some_and(|after| after.wildcard.is_some())
+    }
+
     /// The line of the preview, if visitors get something else afterwards that the lines about the
     /// records do not show: a proxy that comes or goes, a wildcard, or the previous address at a
     /// write-only provider.
@@ -58,12 +64,20 @@ impl AnswerChange {
             (true, false) => return Some(format!("{name} will point to {after}")),
             _ => {}
         }
-        if before.values() != after.values() || before.is_proxied() != after.is_proxied() {
-            return Some(format!("{name} now points to {before}, and will point to {after}"));
+
+        // The user may still decide to keep the records.
+        let condition = "if you delete its records";
+        let falls_back = self.falls_back_to_wildcard();
+        if before.values() == after.values() && !changes_proxy {
+            return falls_back.then(|| format!("{condition}, {name} will still point to {after}"));
         }
 
-        let falls_back = before.wildcard.is_none() && after.wildcard.is_some();
-        falls_back.then(|| format!("{name} will still point to {after}"))
+        let path = if changes_proxy && !after.is_proxied() { " directly" } else { "" };
+        Some(if falls_back {
+            format!("{name} now points to {before}; {condition}, it will point{path} to {after}")
+        } else {
+            format!("{name} now points to {before}, and will point{path} to {after}")
+        })
     }
 }
 

@@ -36,6 +36,8 @@ pub struct DnsEffect {
     pub deletes_records: bool,
     /// The effects on whole names that the user may not expect.
     pub concerns: Vec<NameConcern>,
+    /// The hostnames that a wildcard answers for once their records are deleted.
+    pub wildcard_fallbacks: Vec<DomainName>,
     pub(super) events: Vec<RecordEvent>,
     /// The records whose saved addresses the update must not restore.
     pub(super) gone_records: Vec<AccountRrSetKey>,
@@ -89,11 +91,6 @@ impl DnsEffect {
     pub(crate) fn is_same_as(&self, earlier: &Self) -> bool {
         self.lines == earlier.lines && self.previews == earlier.previews
     }
-
-    /// Whether even a script must agree to it.
-    pub fn is_destructive(&self) -> bool {
-        self.replaces_address || self.deletes_records
-    }
 }
 
 impl PreparedEdit {
@@ -111,6 +108,9 @@ impl PreparedEdit {
         for line in changes.iter().filter_map(AnswerChange::line) {
             effect.lines.push(Block::Text(cleaner.clean(&line)));
         }
+
+        let fallbacks = changes.iter().filter(|change| change.falls_back_to_wildcard());
+        effect.wildcard_fallbacks = fallbacks.map(|change| change.name().clone()).collect();
 
         effect.concerns = concerns::find(self, &changes, &effect.events, &state)?;
         if effect.deletes_records {
@@ -151,7 +151,13 @@ impl PreparedEdit {
         effect.unlisted_remains = self.unlisted_remains(&changes)?;
         effect.lines.extend(describe_remains(&effect.unlisted_remains, &cleaner));
         effect.gone_records = returning_names::leave_out_gone(&mut changes, &effect.events, &state);
-        effect.previews = preview::describe(&changes, &effect.events, &deletions, &cleaner);
+        effect.previews = preview::describe(
+            &changes,
+            &effect.events,
+            &deletions,
+            &self.undecided_proxies,
+            &cleaner,
+        );
         Ok((effect, changes))
     }
 

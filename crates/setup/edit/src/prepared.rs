@@ -74,6 +74,8 @@ pub struct PreparedEdit {
     pub(super) kept_families: BTreeSet<AccountRrSetKey>,
     /// The names that move, with what their previous account answers if that is known.
     pub(super) moved: BTreeMap<DomainName, Option<NameAnswer>>,
+    /// The new hostnames that only have the proxy because the user has not answered yet.
+    pub(super) undecided_proxies: BTreeSet<DomainName>,
     /// The records that are deleted.
     pub(crate) deletion: Option<DeletionRequest>,
     /// The account that gets new credentials. All its records are updated.

@@ -329,6 +329,16 @@ pub(super) fn keep_shared_records(edit: &mut PreparedEdit) -> Result<(), EditErr
     Ok(())
 }
 
+/// What the user must know if a wildcard would answer for these hostnames without their records.
+/// They often remove such a hostname because they think that the wildcard takes care of it.
+pub fn effect_of_keeping<'n>(names: impl IntoIterator<Item = &'n DomainName>) -> String {
+    format!(
+        "If you keep the DNS records of {}, they override the wildcard, and will still lead to \
+         your old IP address after it changes.",
+        list_names(names)
+    )
+}
+
 /// The provider of a removed record that the user can only delete by hand, if there is one.
 pub fn write_only_provider(edit: &PreparedEdit) -> Option<&'static str> {
     let accounts = edit.removed.iter().map(|key| &key.account).dedup();

@@ -4,7 +4,7 @@
 //! Each form repeats the earlier answers in hidden fields.
 
 use crate::address_fields::{TYPES, source_field};
-use crate::earlier_input::marker;
+use crate::earlier_input::{check_kept_secrets, marker};
 use crate::form::FormData;
 use crate::layout::{
     AddStep, FormField, FormPage, FormPrompt, NOT_CHANGED, choice, is_empty, label,
@@ -380,6 +380,8 @@ pub(super) fn read_credentials(
     prefix: &str,
     info: &ProviderInfo,
 ) -> Result<BTreeMap<String, String>, EditError> {
+    check_kept_secrets(&page.form, prefix)?;
+
     let mut values = BTreeMap::new();
     for field in asked_fields(info) {
         let mut value = page.form.text(&format!("{prefix}{}", field.key)).trim().to_owned();

@@ -156,8 +156,14 @@ impl TaskDrafts {
     }
 
     /// Adds the page to which an attempt has led, and returns its relative address.
-    pub(super) fn add_page(&self, attempt: TaskAttempt, content: DraftContent) -> String {
+    pub(super) fn add_page(&self, attempt: TaskAttempt, mut content: DraftContent) -> String {
         let TaskAttempt { draft_id, answers, .. } = attempt;
+        if let DraftContent::Form(prompt) = &mut content
+            && !answers.consents.is_empty()
+        {
+            prompt.note_kept_answers();
+        }
+
         let id = format!("{draft_id}.{}", &random_text().expose()[..8]);
         let page = DraftPage { id, answers, content, is_answered: false };
         let address = page.address();
@@ -258,6 +264,11 @@ impl TaskDraft {
     }
 
     fn take_form(&mut self, mut form: FormData) -> TaskAttempt {
+        // The first form starts the questions again. The user may have abandoned them long ago.
+        if !form.has(ID_FIELD) {
+            self.input = self.input.without_questions();
+        }
+
         self.input.note(&mut form);
         let subject = subject_of(&form);
         if subject != self.subject {

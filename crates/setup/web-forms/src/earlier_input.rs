@@ -1,13 +1,14 @@
 //! What the user has typed and ticked in the forms of one task, so that no page asks for it twice.
 //!
 //! A secret is never sent to the browser. Its field stays empty, and gets a checkbox that stands
-//! for the earlier value.
+//! for the earlier value. That value only goes to the server for which the user has entered it.
 //!
 //! A browser omits a checkbox without a tick, so each choice in a question comes with a hidden
 //! [`marker`]. That shows whether the user has declined it, or has never seen it.
 
 use crate::form::FormData;
 use crate::sessions::hash;
+use dynflare_edit::EditError;
 use dynflare_web_pages::page::hidden;
 use maud::Html;
 use std::collections::VecDeque;
@@ -15,6 +16,12 @@ use std::sync::Arc;
 
 /// The name of a secret's checkbox is this, followed by the name of its field.
 const KEPT_PREFIX: &str = "kept.";
+
+/// The value that such a checkbox gets if its secret was entered for another server.
+const OTHER_SERVER: &str = "other-server";
+
+/// The fields that name the server of an account or a notification target. A topic can be a URL.
+const SERVER_KEYS: [&str; 5] = ["auth_url", "base_url", "host", "server", "topic"];
 
 const MARKER_PREFIX: &str = "seen.";
 
@@ -30,10 +37,14 @@ impl EarlierInput {
     pub fn note(&mut self, form: &mut FormData) {
         let ticked = form.names_with_value("true");
         for field in ticked.iter().filter_map(|name| name.strip_prefix(KEPT_PREFIX)) {
-            if form.text(field).trim().is_empty()
-                && let Some(secret) = self.secret(form, field)
-            {
+            if has_answer(form, field) {
+                continue;
+            }
+
+            if let Some(secret) = self.secret(form, field) {
                 form.set(field, secret);
+            } else if self.has_secret_of_other_server(form, field) {
+                form.set(&checkbox_of(field), OTHER_SERVER);
             }
         }
 
@@ -42,10 +53,13 @@ impl EarlierInput {
     }
 
     /// The latest value of a field, unless the user has declined it since. It is only used for the
-    /// same provider and account as in `form`.
+    /// same provider, account and server as in `form`.
     pub(crate) fn secret(&self, form: &FormData, field: &str) -> Option<&str> {
         for earlier in self.0.iter().filter(|earlier| receiver(earlier) == receiver(form)) {
-            if !earlier.text(field).trim().is_empty() {
+            if has_other_server(form, earlier, field) {
+                continue;
+            }
+            if has_answer(earlier, field) {
                 return Some(earlier.text(field));
             }
             if earlier.text(&checkbox_of(field)) == "false" {
@@ -53,6 +67,11 @@ impl EarlierInput {
             }
         }
         None
+    }
+
+    fn has_secret_of_other_server(&self, form: &FormData, field: &str) -> bool {
+        let mut forms = self.0.iter().filter(|earlier| receiver(earlier) == receiver(form));
+        forms.any(|earlier| has_answer(earlier, field) && has_other_server(form, earlier, field))
     }
 
     /// The latest form in which the user has seen the choice with this subject.
@@ -79,6 +98,44 @@ fn receiver(form: &FormData) -> (&str, &str) {
     (form.values("provider").first().copied().unwrap_or_default(), form.text("account"))
 }
 
+fn has_answer(form: &FormData, field: &str) -> bool {
+    !form.text(field).trim().is_empty()
+}
+
+/// Whether the secret of a field would go to another server than in an earlier form. A form that
+/// has not asked for the server yet may offer the secret, because its answer is compared again.
+fn has_other_server(form: &FormData, earlier: &FormData, field: &str) -> bool {
+    // The fields of one account or service have the same prefix, as in `ntfy.token`.
+    let prefix = field.trim_end_matches(|character| character != '.');
+
+    SERVER_KEYS.into_iter().any(|key| {
+        let name = format!("{prefix}{key}");
+        let differs = server_in(key, form.text(&name)) != server_in(key, earlier.text(&name));
+        name != field && form.has(&name) && differs
+    })
+}
+
+/// The part of an answer that names the server.
+fn server_in<'a>(key: &str, answer: &'a str) -> &'a str {
+    let answer = answer.trim().trim_end_matches('/');
+    if key == "topic" { answer.rsplit_once('/').map_or("", |(url, _)| url) } else { answer }
+}
+
+/// Fails if a field with this prefix was to keep a secret that belongs to another server. Going on
+/// without an optional secret would ignore the user's tick.
+pub(crate) fn check_kept_secrets(form: &FormData, prefix: &str) -> Result<(), EditError> {
+    let checkboxes = form.names_with_value(OTHER_SERVER);
+    if !checkboxes.iter().any(|name| name.starts_with(&checkbox_of(prefix))) {
+        return Ok(());
+    }
+
+    Err(EditError::usage(
+        "cannot use the secrets that you entered before",
+        "you have changed the server, and they were meant for the previous one",
+        Some("enter those that the new server needs"),
+    ))
+}
+
 /// The name of the checkbox that stands for the secret of a field.
 pub(crate) fn checkbox_of(field: &str) -> String {
     format!("{KEPT_PREFIX}{field}")
@@ -97,6 +154,92 @@ fn marker_name(subject: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::notification_fields;
+    use dynflare_edit::providers::{self, asked_fields};
+    use dynflare_provider::registry::FieldVisibility;
+    use itertools::Itertools as _;
+
+    /// The fields that name no server. A region only chooses among the provider's own. A new field
+    /// belongs either here or in [`SERVER_KEYS`].
+    const OTHER_KEYS: &str = "\
+        access_key access_key_id access_key_secret access_token account account_id account_name \
+        api_id api_key api_password api_secret api_user application_credential_id \
+        application_key application_secret auth_id chat_id client_id client_ip client_secret \
+        client_token consumer_key customer_number email fingerprint folder_id from iam_token key \
+        key_id login master_id password project_id record region resource_group room_id secret \
+        secret_access_key secret_api_key secret_id secret_key security_token service_account_key \
+        session_token sub_auth_id sub_auth_user subscription_id tenancy_ocid tenant_id to token \
+        token_id totp_secret tunnel user user_id user_key user_ocid username";
+
+    /// Submits the forms, and returns the last one with its kept secrets.
+    fn submit(forms: &[&str]) -> FormData {
+        let mut input = EarlierInput::default();
+        let mut form = FormData::default();
+        for fields in forms {
+            form = FormData::parse(fields);
+            input.note(&mut form);
+        }
+        form
+    }
+
+    /// The keys of each form for an account or a notification target, and which ones are secret.
+    fn all_forms() -> Vec<Vec<(&'static str, bool)>> {
+        let mut forms = Vec::new();
+        for info in providers::all() {
+            let fields = asked_fields(info).map(|field| (field.key, field.visibility));
+            forms.push(fields.collect_vec());
+        }
+        for kind in notification_fields::kinds() {
+            let fields = notification_fields::fields(kind);
+            forms.push(fields.map(|field| (field.key, field.kind.visibility())).collect_vec());
+        }
+
+        let with_flag = |(key, visibility)| (key, visibility == FieldVisibility::Secret);
+        forms.into_iter().map(|fields| fields.into_iter().map(with_flag).collect()).collect()
+    }
+
+    #[test]
+    fn every_field_that_names_a_server_drops_the_kept_secrets_and_no_other_does() {
+        let mut wrong = Vec::new();
+        for fields in all_forms() {
+            let secrets = fields.iter().filter(|(_, is_secret)| *is_secret);
+            let pairs = secrets.cartesian_product(&fields).filter(|(one, other)| one != other);
+
+            for (&(secret, _), &(key, _)) in pairs {
+                let form = submit(&[
+                    &format!("0.{key}=https://a.example/x&0.{secret}=first"),
+                    &format!("0.{key}=https://b.example/x&0.{secret}=&kept.0.{secret}=true"),
+                ]);
+
+                let is_kept = form.text(&format!("0.{secret}")) == "first";
+                assert_eq!(check_kept_secrets(&form, "0.").is_ok(), is_kept, "{key}");
+                if is_kept != OTHER_KEYS.split(' ').any(|other| other == key) {
+                    wrong.push(key);
+                }
+            }
+        }
+        assert_eq!(wrong.into_iter().sorted().dedup().collect_vec(), [""; 0]);
+    }
+
+    #[test]
+    fn a_secret_stays_as_long_as_its_server_does() {
+        for (first, second, is_kept) in [
+            ("server=a.example", "server=+a.example/", true),
+            ("server=a.example&names=hom", "server=a.example&names=home", true),
+            ("topic=a.example/one", "topic=a.example/two", true),
+            ("topic=a.example/one", "topic=&kept.topic=true", true),
+            ("topic=one&base_url=", "topic=two&base_url=", true),
+            ("url=ntfy://one", "url=ntfy://two", true),
+            ("gotify.base_url=a.example", "gotify.base_url=b.example", true),
+            ("topic=a.example/one", "topic=one", false),
+            ("topic=one", "topic=a.example/one", false),
+            ("base_url=a.example", "base_url=", false),
+        ] {
+            let second = format!("{second}&token=&kept.token=true");
+            let form = submit(&[&format!("{first}&token=first"), &second]);
+            assert_eq!(form.text("token") == "first", is_kept, "{first}, then {second}");
+        }
+    }
 
     #[test]
     fn a_secret_only_fills_its_own_empty_field_for_the_same_provider_and_with_a_tick() {

@@ -30,6 +30,10 @@ const VISIBLE_LINES: usize = 4;
 /// The end of an error after which nothing was saved.
 pub(super) const NOT_CHANGED: &str = "The configuration was not changed";
 
+/// The task's form does not show what the user has answered afterwards, such as about the proxy.
+const KEPT_ANSWERS: &str = "if you continue, your answers to the questions after this form still \
+                            apply; to change one, go back to its question";
+
 /// The button that ends a draft. Its value is the relative address of the next page.
 pub(super) const CANCEL_FIELD: &str = "cancel";
 
@@ -93,6 +97,14 @@ impl FormPrompt {
         let problem = Problem::error("nothing has been saved yet")
             .with_hint("check your answers, and try again");
         Self { problems: vec![problem], ..Self::default() }
+    }
+
+    /// Says that the form also stands for earlier answers, in a place that is never folded.
+    pub(super) fn note_kept_answers(&mut self) {
+        match self.problems.last_mut() {
+            Some(last) => last.lines.push(ProblemLine::Sentence(KEPT_ANSWERS.to_owned())),
+            None => self.notes = html! { (self.notes) (paragraph(KEPT_ANSWERS)) },
+        }
     }
 }
 

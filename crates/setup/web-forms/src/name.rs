@@ -6,8 +6,10 @@ use crate::layout;
 use crate::layout::{FormField, FormPage, redirect};
 use crate::page_task::PageTask;
 use crate::reach;
-use dynflare_config::{AUTOMATIC_TTL, RecordSelector, RecordSettings};
+use dynflare_config::{AUTOMATIC_TTL, RecordSelector, RecordSettings, Settings};
+use dynflare_core::name::DomainName;
 use dynflare_core::record::notation::split_options;
+use dynflare_core::record::zone::ANSWERING_TYPES;
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_edit::entries::{ConfigEntries, ConfigEntry, list_names};
 use dynflare_edit::prepared::PreparedEdit;
@@ -21,7 +23,7 @@ use dynflare_net::text::encoding::percent;
 use dynflare_net::text::quantity::pluralize;
 use dynflare_provider::registry::{AdapterKind, AttributeKind, ProviderInfo};
 use dynflare_report::words::{capitalize, join_and};
-use dynflare_web_pages::page::{PageBody, PageRoute, hidden, name_address, name_page};
+use dynflare_web_pages::page::{PageBody, PageRoute, hidden, name_address, name_page, text};
 use itertools::Itertools as _;
 use maud::{Html, html};
 
@@ -54,6 +56,8 @@ struct ConfiguredName {
     has_addresses: bool,
     has_paused_entries: bool,
     has_active_entries: bool,
+    /// What kept records do after a removal, if the configuration has a wildcard for the name.
+    effect_of_keeping: Option<String>,
     /// The values for the [`KEYS`], as the configuration has them.
     saved: [String; 5],
 }
@@ -94,6 +98,8 @@ impl ConfiguredName {
             has_addresses,
             has_paused_entries,
             has_active_entries,
+            effect_of_keeping: (has_addresses && is_below_wildcard(record.name(), &settings))
+                .then(|| removal::effect_of_keeping([record.name()])),
             saved,
         })
     }
@@ -153,6 +159,15 @@ impl ConfiguredName {
             (page.select("confirm", "Verify the IP address in public DNS", &CONFIRM_CHOICES))
         }
     }
+}
+
+fn is_below_wildcard(name: &DomainName, settings: &Settings) -> bool {
+    let keys = settings.all_records().map(RecordSettings::key);
+    let wildcards =
+        keys.filter(|key| key.name.is_wildcard() && ANSWERING_TYPES.contains(&key.rtype));
+    let mut domains = wildcards.filter(|key| key.name != *name).filter_map(|key| key.name.parent());
+
+    domains.any(|domain| *name != domain && name.is_within(&domain))
 }
 
 /// The value of a record's option `proxied`, or an empty text.
@@ -284,6 +299,12 @@ fn render_forms(configured: &ConfiguredName, draft: &ConfigDraft, page: &FormPag
             } @else {
                 p { "This hostname is paused, and keeps its last IP address." }
             }
+            @if can_delete && let Some(keeping) = &configured.effect_of_keeping {
+                p {
+                    "If you remove this hostname and delete its DNS records, your wildcard can \
+                     answer for it instead. " (text(keeping))
+                }
+            }
             (form(html! { div.buttons {
                 @if configured.has_paused_entries {
                     button.primary name="task" value="resume" { "Resume" }
@@ -365,7 +386,7 @@ pub(super) fn dismiss_note(draft: ConfigDraft, page: &FormPage) -> Result<PageTa
 
 /// The effect of an option, as a clause.
 fn describe_option(option: (&str, &str), configured: &ConfiguredName) -> String {
-    let text = match option {
+    let clause = match option {
         ("confirm", "") => "the verification in public DNS follows the general setting",
         ("confirm", "true") => "the verification in public DNS is on",
         ("confirm", _) => "the verification in public DNS is off",
@@ -394,5 +415,5 @@ fn describe_option(option: (&str, &str), configured: &ConfiguredName) -> String 
         (_, "AAAA") => "only IPv6 is updated",
         _ => "IPv4 and IPv6 are updated",
     };
-    text.to_owned()
+    clause.to_owned()
 }

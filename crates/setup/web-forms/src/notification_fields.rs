@@ -1,5 +1,6 @@
 //! The fields for a new notification target.
 
+use crate::earlier_input::check_kept_secrets;
 use crate::layout::{FormField, FormPage, choice, label};
 use dynflare_config::ConfigEditor;
 use dynflare_edit::prepared::PreparedEdit;
@@ -23,7 +24,7 @@ const ONLY_PROBLEMS: &str = "only_problems";
 const PROBLEM_EVENTS: [&str; 4] = ["failing", "recovered", "refused", "config"];
 
 /// The kinds that the form offers. A program can only be set up in the configuration file.
-fn kinds() -> impl Iterator<Item = &'static ChannelKind> {
+pub(crate) fn kinds() -> impl Iterator<Item = &'static ChannelKind> {
     KINDS.iter().filter(|kind| !matches!(kind.transport, ChannelTransport::Program))
 }
 
@@ -32,7 +33,7 @@ fn is_required(field: &ChannelField) -> bool {
 }
 
 /// The fields of a kind: the required ones first.
-fn fields(kind: &'static ChannelKind) -> impl Iterator<Item = &'static ChannelField> {
+pub(crate) fn fields(kind: &'static ChannelKind) -> impl Iterator<Item = &'static ChannelField> {
     // The other optional fields have good defaults.
     let optional: &[&str] = match kind.name {
         "mail" | "mqtt" => &["username", "password"],
@@ -194,6 +195,7 @@ pub async fn add_targets(
 ) -> Result<Vec<String>, EditError> {
     let choice = page.form.text("notify");
     let answer = |key: &str| page.form.text(&format!("{choice}.{key}"));
+    check_kept_secrets(&page.form, &format!("{choice}."))?;
 
     let names = match kinds().find(|kind| kind.name == choice) {
         Some(kind) => {

@@ -18,7 +18,6 @@ use dynflare_daemon::trigger::TriggerSender;
 use dynflare_edit::EditError;
 use dynflare_edit::draft::{ConfigDraft, has_records_argument};
 use dynflare_engine::round::Interrupt;
-use dynflare_messages::problem::Problem;
 use dynflare_net::http_server::ServerResponse;
 use dynflare_round_setup::open_adapters::OpenAdapters;
 use dynflare_web_pages::page::PageRoute;
@@ -36,10 +35,6 @@ pub(super) const ROUTES: [PageRoute; 8] = [
     PageRoute::Reach,
     PageRoute::Unlisted,
 ];
-
-/// The task's form does not show what the user has answered afterwards, such as about the proxy.
-const KEPT_ANSWERS: &str = "if you try again, your answers to the questions after this form still \
-                            apply; to change one, go back to its question";
 
 /// The configuration to change, and the changes that wait for the user's answer.
 pub(super) struct TaskPages {
@@ -188,13 +183,7 @@ impl TaskPages {
             }
             // A daemon that stops cannot show a further page.
             Err(error) if self.interrupt.is_set() => return Err(error),
-            Err(error) => {
-                let mut prompt = FormPrompt::after_error(error);
-                if !attempt.answers.consents.is_empty() {
-                    prompt.problems.push(Problem::note(KEPT_ANSWERS));
-                }
-                DraftContent::Form(prompt)
-            }
+            Err(error) => DraftContent::Form(FormPrompt::after_error(error)),
         };
         Ok(layout::redirect(&self.drafts.add_page(attempt, content)))
     }

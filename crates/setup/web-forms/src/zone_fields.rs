@@ -49,8 +49,6 @@ pub(super) fn explanations(edit: &PreparedEdit) -> Html {
 /// The button with this label, unless the user must decide about an offer. The Enter key presses
 /// the first button, so that one only takes the hostnames that the user sees ticked, and
 /// [needs at least one](lacks_answer).
-///
-/// If the user has answered the offer before, the first button repeats that answer.
 pub(super) fn submit_buttons(
     questions: Option<&AddQuestions>,
     label: &str,
@@ -61,35 +59,20 @@ pub(super) fn submit_buttons(
     };
 
     let is_open = questions.offer_default.is_none() && !has_declined_all(questions, page);
-    let has_chosen_future = has_chosen_future(questions, page);
-    let future = |class| {
-        html! {
-            button class=(class) name=(SELECTION_FIELD) value=(FUTURE_SITES) {
-                "Update all, and future sites too"
-            }
-        }
-    };
-    let class = if has_chosen_future { "secondary" } else { "primary" };
-
     html! {
-        @if has_chosen_future { (future("primary")) }
         @if is_open {
-            button class=(class) name=(SELECTION_FIELD) value=(ONLY_TICKED) {
-                "Update the ticked ones"
-            }
+            button.primary name=(SELECTION_FIELD) value=(ONLY_TICKED) { "Update the ticked ones" }
             button.secondary name=(SELECTION_FIELD) value=(ALL_OFFERED) { "Update all" }
             button.secondary name=(SELECTION_FIELD) value=(NONE_OFFERED) { "None of them" }
         } @else {
-            button class=(class) { (label) }
+            button.primary { (label) }
         }
-        @if questions.offers_following && !has_chosen_future { (future("secondary")) }
+        @if questions.offers_following {
+            button.secondary name=(SELECTION_FIELD) value=(FUTURE_SITES) {
+                "Update all, and future sites too"
+            }
+        }
     }
-}
-
-fn has_chosen_future(questions: &AddQuestions, page: &FormPage) -> bool {
-    let earlier = page.earlier.answer_to(SELECTION_FIELD);
-    questions.offers_following
-        && earlier.is_some_and(|form| form.text(SELECTION_FIELD) == FUTURE_SITES)
 }
 
 fn has_declined_all(questions: &AddQuestions, page: &FormPage) -> bool {
@@ -247,11 +230,8 @@ fn proxy_fields(questions: &AddQuestions, page: &FormPage) -> Html {
 }
 
 fn offered_fields(questions: &AddQuestions, page: &FormPage) -> Html {
-    // That button takes all hostnames, so they are all ticked while Enter would press it.
-    let takes_all = has_chosen_future(questions, page);
-    let is_ticked = |offered: &OfferedName| {
-        takes_all || earlier_selection(offered, page).unwrap_or(offered.is_preselected)
-    };
+    let is_ticked =
+        |offered: &OfferedName| earlier_selection(offered, page).unwrap_or(offered.is_preselected);
     html! {
         (marker(SELECTION_FIELD, SELECTION_FIELD))
         @if has_ticked_nothing(questions, page) {

@@ -55,10 +55,13 @@ impl Addition {
     /// The change before any answer. If there are no questions, this is the final change.
     pub fn preview(&mut self) -> Result<PreparedEdit, EditError> {
         // Only this copy gets the plan from the gathering, because the answers can take long.
-        let edit = self.typed.clone();
+        let mut edit = self.typed.clone();
         self.typed.discard_plan();
 
-        apply(&decide(&self.facts, self.audience, None)?, edit)
+        let decision = decide(&self.facts, self.audience, None)?;
+        let questions = decision.questions.proxies.iter();
+        edit.undecided_proxies = questions.map(|question| question.name.clone()).collect();
+        apply(&decision, edit)
     }
 
     /// The final change. It leaves out the selected hostnames of a further zone that cannot be

@@ -84,6 +84,10 @@ async fn ask_about_records(
         Ok((planned, deleting)) => {
             terminal.say(&plain_text(&planned.lines));
             terminal.warn(&planned.concerns);
+            if !planned.wildcard_fallbacks.is_empty() {
+                terminal.say(&removal::effect_of_keeping(&planned.wildcard_fallbacks));
+            }
+
             let deletes =
                 planned.deletes_records && prompt::confirm("Delete these DNS records too?").await?;
             Ok(if deletes { deleting } else { keeping })
