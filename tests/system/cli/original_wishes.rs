@@ -223,7 +223,7 @@ async fn updates_several_types_at_two_providers() {
     reader.apply(config);
 
     assert_eq!(reader.published("A"), [ADDRESS]);
-    assert_eq!(reader.published("TXT"), [format!("\"v=spf1 ip4:{ADDRESS} -all\"")]);
+    assert_eq!(reader.published("TXT"), ["\"v=spf1 a -all\""]);
     let queries = entries(&reader.duck_dns_queries);
     let [query] = &queries[..] else { panic!("{queries:?}") };
     for part in ["domains=myhome", &format!("ip={ADDRESS}"), DUCK_DNS_TOKEN] {

@@ -1,7 +1,9 @@
 //! Reverse proxies in Docker's own network, set up as in the guides: for the web UI, and for
 //! discovery.
 
-use super::{GUIDE, HOME, Host, SERVICES_GUIDE, TOKEN, block, env_with_password, recommended};
+use super::{
+    GUIDE, HOME, Host, SERVICES_GUIDE, TOKEN, block, env_with_password, recommended, span,
+};
 use crate::support::program::BINARY;
 use dynflare_testkit::requirements::{downloaded, installed};
 use std::path::Path;
@@ -114,10 +116,14 @@ const NEIGHBOURS: &str = r#"
       DYNFLARE_DISCOVERY_TRAEFIK: http://127.0.0.1:8080
 "#;
 
-#[dynflare_testkit::test(multi_thread)]
-async fn traefik_shows_its_routers_to_dynflare_but_no_middleware_to_a_neighbour() {
-    let Some(servers) = downloaded("web-servers") else { return };
-    let Some(host) = Host::with_root_engine() else { return };
+/// The routers that a user of the file provider already has.
+const OWN_ROUTERS: &str = r#"    site:
+      rule: Host("file.example.org")
+      service: noop@internal
+"#;
+
+/// Builds Traefik's image. Its container gets Docker's socket and a file for the file provider.
+fn prepare_traefik(host: &Host, traefik: &Path) {
     let docker = &host.docker;
 
     // The official image has the same entry point and port. This one only has the dynamic linker.
@@ -126,26 +132,74 @@ async fn traefik_shows_its_routers_to_dynflare_but_no_middleware_to_a_neighbour(
         r#"tar -C traefik -c . | docker import --change 'ENTRYPOINT ["/traefik"]' \
         --change 'EXPOSE 80' - traefik"#,
     );
-    let mount = format!("{}:/traefik:ro", servers.join("bin/traefik").display());
-    docker.write(
-        "compose.override.yaml",
-        &format!("services:\n  traefik:\n    volumes: ['{mount}']"),
+
+    docker.write("routers.yml", &(block(SERVICES_GUIDE, "entryPoints:") + OWN_ROUTERS));
+    let mounts = format!(
+        "'{}:/traefik:ro', './routers.yml:/routers.yml:ro', \
+         '/var/run/docker.sock:/var/run/docker.sock:ro'",
+        traefik.display()
     );
+    docker
+        .write("compose.override.yaml", &format!("services:\n  traefik:\n    volumes: [{mounts}]"));
+}
 
-    let recipe = block(SERVICES_GUIDE, "api@internal");
-    host.up(&format!("{recipe}{}", NEIGHBOURS.replace("YOUR_TOKEN", TOKEN)));
+/// Starts a recipe with the user's own provider, and an app with this name in its label.
+fn start_traefik(host: &Host, recipe: &str, provider: &str, app: &str) {
+    let default_port = span(SERVICES_GUIDE, "--entrypoints.http.");
+    let command = format!("    command:\n      - {provider}\n      - {default_port}\n");
+    let neighbours =
+        NEIGHBOURS.replace("YOUR_TOKEN", TOKEN).replace("app.example", &format!("{app}.example"));
+    host.up(&(recipe.replace("    command:\n", &command) + &neighbours));
+}
+
+/// The recipe with the guide's changes for the host's network.
+fn in_host_network(recipe: &str) -> String {
+    let address = span(SERVICES_GUIDE, "127.0.0.1:8080");
+    let label = span(SERVICES_GUIDE, "traefik.http.services.");
+    recipe
+        .replace("address=:8080", &format!("address={address}"))
+        .replace("    labels:\n", &format!("    network_mode: host\n    labels:\n      {label}\n"))
+}
+
+/// Sends a request to Traefik's API from the app's container.
+fn ask_as_neighbour(host: &Host, path: &str) -> String {
+    let request = format!("printf 'GET {path} HTTP/1.0\\r\\n\\r\\n'; sleep 1");
+    host.docker
+        .shell(&format!("({request}) | docker compose exec -T app busybox nc traefik 8080"))
+        .1
+}
+
+#[dynflare_testkit::test(multi_thread)]
+async fn traefik_shows_its_routers_to_dynflare_and_publishes_nothing_else() {
+    let Some(servers) = downloaded("web-servers") else { return };
+    let Some(host) = Host::with_root_engine() else { return };
+    prepare_traefik(&host, &servers.join("bin/traefik"));
+    let recipe = block(SERVICES_GUIDE, "traefik.enable");
+
+    // With the Docker provider, a neighbour sees no middleware.
+    start_traefik(&host, &recipe, "--providers.docker=true", "app");
     host.wait_for_record("app", "11.22.33.44");
-
-    let ask_as_neighbour = |path: &str| {
-        let request = format!("printf 'GET {path} HTTP/1.0\\r\\n\\r\\n'; sleep 1");
-        docker.shell(&format!("({request}) | docker compose exec -T app busybox nc traefik 8080")).1
-    };
-    let routers = ask_as_neighbour("/api/http/routers");
+    let routers = ask_as_neighbour(&host, "/api/http/routers");
     assert!(routers.contains("app.example.org") && !routers.contains("s3cret"), "{routers}");
 
     for path in ["/api/http/middlewares", "/api/rawdata", "/api/version/../rawdata", "/dashboard/"]
     {
-        let response = ask_as_neighbour(path);
+        let response = ask_as_neighbour(&host, path);
         assert!(response.contains(" 404 ") && !response.contains("s3cret"), "{path}: {response}");
     }
+
+    // In the host's network, other machines still reach port 80, but not the API.
+    start_traefik(&host, &in_host_network(&recipe), "--providers.docker=true", "host");
+    host.wait_for_record("host", "11.22.33.44");
+    let website = host.request(&format!("http://{HOME}/"), &[]);
+    assert!(website.contains("404 page not found"), "{website}");
+    let api = host.request(&format!("http://{HOME}:8080/api/version"), &[]);
+    assert!(api.contains("Failed to connect"), "{api}");
+
+    // With the file provider, no container gets a router or a record.
+    start_traefik(&host, &recipe, "--providers.file.filename=/routers.yml", "private");
+    host.wait_for_record("file", "11.22.33.44");
+    let routers = ask_as_neighbour(&host, "/api/http/routers");
+    assert!(routers.contains("site@file") && !routers.contains("@docker"), "{routers}");
+    assert!(host.cloudflare.contents("example.org", "private.example.org", "A").is_empty());
 }
