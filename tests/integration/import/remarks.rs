@@ -30,7 +30,6 @@ const CLAIMS: &[(&str, &str)] = &[
     ("does not log the update checks that change nothing", ""),
     ("does not need it", ""),
     ("does not read `config.json`", ""),
-    ("does not read this variable", ""),
     ("does not rely on {replaced}", ""),
     ("does not run this command", ""),
     ("does not search the output of a command", "skip"),

@@ -144,13 +144,12 @@ fn the_import_keeps_the_password_and_the_privacy() {
         );
 
         let report = import(&folder, &variables);
-        for text in [
-            "`DYNFLARE_DEBUG`: the configuration has no setting for it",
-            "its history starts anew",
-            "end it with `docker compose kill ddns` before",
-        ] {
+        for text in
+            ["`DYNFLARE_DEBUG`: the configuration has no setting for it", "its history starts anew"]
+        {
             assert!(report.contains(text), "{text}: {report}");
         }
+        assert!(!report.contains("compose kill"), "{report}");
 
         let read = |name: &str| fs::read_to_string(folder.path().join(name)).expect(name);
         let config = read("dynflare.toml");
@@ -188,6 +187,55 @@ fn the_old_file_with_notification_urls_causes_no_warning_beside_the_new_one() {
 
     let output = in_container(&folder, "config", &variables).exits(0);
     assert!(!output.stderr.contains("SHOUTRRR_FILE"), "{output:?}");
+    assert!(!output.stdout.contains("SHOUTRRR_FILE"), "{output:?}");
+}
+
+#[test]
+fn an_unsupported_url_in_the_old_file_does_not_affect_the_others() {
+    let folder = Folder::new();
+    let urls = "# mine\nbark://:hush@example.net\ngotify://gotify.example.net/hush\n";
+    let variables = format!("{FAVONIA}; SHOUTRRR_FILE={}", folder.file("urls", urls).display());
+
+    let output = in_container(&folder, "config", &variables).exits(0);
+
+    assert!(settings(&output).contains(&"notify.gotify.type gotify".to_owned()), "{output:?}");
+    let warning = "warning: you get no notifications at a URL in $SHOUTRRR_FILE: this `bark://`";
+    assert!(output.stderr.contains(warning), "{output:?}");
+    assert!(!format!("{}{}", output.stdout, output.stderr).contains("hush"), "{output:?}");
+}
+
+#[test]
+fn an_empty_token_stops_a_container_with_a_web_ui_before_it_creates_a_configuration() {
+    let folder = Folder::new();
+    let variables =
+        format!("{FAVONIA}; CLOUDFLARE_API_TOKEN=; DYNFLARE_PAGE_PASSWORD=correct-horse");
+
+    let output = in_container(&folder, "run", &variables).exits(2);
+    assert!(output.stderr.contains("cannot use $CLOUDFLARE_API_TOKEN: it is empty"), "{output:?}");
+
+    let corrected = in_container(&folder, "config", FAVONIA).exits(0);
+    assert!(settings(&corrected).contains(&"records[0] a.example.org".to_owned()), "{corrected:?}");
+}
+
+#[test]
+fn empty_variables_do_not_select_a_client_without_its_hostnames() {
+    for variables in [
+        "CLOUDFLARE_API_TOKEN=token; DOMAINS=",
+        "CLOUDFLARE_API_TOKEN=; DOMAINS=",
+        "CLOUDFLARE_API_TOKEN=token; RECORDS=a.example.org; ZONE=example.org; API_KEY=",
+    ] {
+        let output = in_container(&Folder::new(), "config", variables);
+        assert!(!output.stderr.contains("it is empty"), "{variables}: {output:?}");
+    }
+}
+
+#[test]
+fn an_unknown_time_zone_still_stops_a_container_with_dynflares_own_variables() {
+    let variables = "CLOUDFLARE_API_TOKEN=token; RECORDS=a.example.org; \
+                     DYNFLARE_SCHEDULE=0 3 * * *; TZ=Europe/Atlantis";
+
+    let output = in_container(&Folder::new(), "check", variables).exits(2);
+    assert!(output.stderr.contains("unknown time zone `Europe/Atlantis`"), "{output:?}");
 }
 
 #[test]

@@ -20,8 +20,6 @@ use crate::tool::{Tool, mentions_dynamic_dns};
 use crate::tree::{NamedScalar, Node, NodeEntry};
 use crate::value::leading_name;
 use crate::{selection, zone};
-use dynflare_config::PAGE_PASSWORD_VARIABLES;
-use dynflare_messages::shell::quote;
 use image::is_own_image;
 pub(crate) use image::tool_of_image;
 use itertools::Itertools as _;
@@ -246,7 +244,7 @@ impl Container {
         let network = self.client_network();
         draft.report_all(std::mem::take(&mut self.remarks));
         if self.has_own_image() && draft.purpose == ImportPurpose::NewFile {
-            self.report_replacement(draft, &variables);
+            self.report_replacement(draft);
         }
         for variable in &mut variables {
             self.resolve_path(draft, variable);
@@ -272,7 +270,7 @@ impl Container {
     }
 
     /// Reports what it means to replace a container that already runs Dynflare.
-    fn report_replacement(&self, draft: &mut ImportDraft, variables: &[NodeEntry]) {
+    fn report_replacement(&self, draft: &mut ImportDraft) {
         // A service that builds the image need not name it.
         let label = match self.others.iter().find(|entry| entry.key == "build") {
             Some(build) => NamedScalar::new(&build.key, build.place, ""),
@@ -280,24 +278,6 @@ impl Container {
         };
         let reason = "the new service has its own state directory, so its history starts anew";
         draft.report_changed(&label, reason);
-
-        let opens_port = |variable: &&NodeEntry| {
-            let name = variable.key.as_str();
-            let is_for_port = PAGE_PASSWORD_VARIABLES.contains(&name) || name == "DYNFLARE_LISTEN";
-            is_for_port && !variable.node.is_empty()
-        };
-        if let Some(variable) = variables.iter().find(opens_port) {
-            let command = match &self.name {
-                Some(name) => format!("docker compose kill {}", quote(name)),
-                None => "docker kill CONTAINER".to_owned(),
-            };
-            let reason = format!(
-                "the old container has the web UI's port (9153 by default), so end it with \
-                 `{command}` before you start the new one"
-            );
-            let label = NamedScalar::new(&variable.key, variable.place, "");
-            draft.report(ImportRemark::Conditional, &label, reason);
-        }
     }
 
     fn client_network(&self) -> ClientNetwork {

@@ -103,7 +103,8 @@ fn unusable_reason(url: &NotificationUrl) -> String {
 
     let advice = match url.scheme.as_str() {
         _ if is_teams => {
-            "Microsoft Teams needs a card: add the table that the reference of notifications shows"
+            "Microsoft Teams needs a card, which you can only define in a configuration file; the \
+             reference of notifications shows how"
         }
         "discord" => "write `discord://WEBHOOK/TOKEN`, or the URL that Discord shows",
         "generic" | "generic+http" | "generic+https" => {
@@ -118,9 +119,12 @@ fn unusable_reason(url: &NotificationUrl) -> String {
         }
         "mailto" | "mailtos" => "write `mailtos://USER:PASSWORD@DOMAIN/?smtp=SERVER&to=ADDRESS`",
         "matrix" | "matrixs" => {
-            "add the table `[notify.matrix]` to the configuration, or use the web UI"
+            "Matrix needs a configuration file, where you add it as `[notify.matrix]` or in the \
+             web UI"
         }
-        "mqtt" | "mqtts" => "add the table `[notify.mqtt]` to the configuration, or use the web UI",
+        "mqtt" | "mqtts" => {
+            "MQTT needs a configuration file, where you add it as `[notify.mqtt]` or in the web UI"
+        }
         "ntfy" | "ntfys" => {
             "write `ntfy://SERVER/TOPIC`, or `ntfy://SERVER/TOPIC?disabletls=yes` for HTTP"
         }
@@ -128,7 +132,10 @@ fn unusable_reason(url: &NotificationUrl) -> String {
         "slack" => "write `slack://A/B/C`, or the URL of a webhook that Slack shows",
         "smtp" => "write `smtp://USER:PASSWORD@SERVER:587/?from=ADDRESS&to=ADDRESS`",
         "telegram" | "tgram" => "write `tgram://BOT:TOKEN/CHAT`",
-        _ => "use a `webhook` or `program` notification target instead",
+        _ => {
+            "write `generic+https://SERVER/PATH` for a webhook, or use a `program` notification \
+             target, which needs a configuration file"
+        }
     };
     format!("this `{}://` URL is incomplete or not supported; {advice}", url.shown_scheme())
 }

@@ -20,19 +20,38 @@ use crate::{
 };
 use dynflare_config::converters::{ClientVariables, ConvertedVariables};
 use dynflare_config::origin::{ConfigInput, ConfigLocation, ConfigText};
-use dynflare_config::{Diagnostic, Environment};
+use dynflare_config::{Diagnostic, Environment, secret_from_variables};
 use dynflare_messages::step::ReplacedClient;
+use dynflare_provider::registry::FieldLines;
 use itertools::Itertools as _;
 
 /// Converts the variables. `None` if they select no client.
 pub(crate) fn convert_variables(environment: &Environment) -> Option<ClientVariables> {
     let names = environment.names().filter(|name| is_name(name)).collect_vec();
     let selected = selections(&names);
-    let first = selected.first()?;
+    let Some(first) = selected.first() else { return empty_credential(&names, environment) };
 
     let conversion =
         if selected.len() == 1 { first.convert(&names, environment) } else { ambiguous(&selected) };
     Some(ClientVariables { client: first.client, conversion })
+}
+
+/// The error if the variables would select a client, except that its credential is empty. Compose
+/// passes an empty value for `${TOKEN}` if `.env` lacks it. An empty list of hostnames does not
+/// count, because its user may want to add them in the web UI.
+fn empty_credential(names: &[&str], environment: &Environment) -> Option<ClientVariables> {
+    environment.empty_names().find_map(|name| {
+        let selected = selections(&[names, &[name]].concat());
+        let client =
+            selected.iter().find(|one| one.credentials.contains(&without_file(name)))?.client;
+
+        let hint = format!(
+            "give it a value, or delete it if you no longer use the environment variables of \
+             {client}"
+        );
+        let error = refusal(name, "it is empty").with_hint(hint);
+        Some(ClientVariables { client, conversion: Err(vec![error]) })
+    })
 }
 
 fn ambiguous(selected: &[&ClientSelection]) -> Result<ConvertedVariables, Vec<Diagnostic>> {
@@ -104,12 +123,7 @@ impl ClientSelection {
         let mut files = Vec::new();
         let mut entries = Vec::new();
         for (index, name) in names.enumerate() {
-            let value = if self.credentials.contains(name) {
-                DraftValue::Reference(format!("env:{name}"))
-            } else {
-                DraftValue::Literal(environment.setting(name).unwrap_or_default().to_owned())
-            };
-            entries.push(NodeEntry::new(name, ImportPlace::start_of(index), value));
+            entries.push(self.entry(name, ImportPlace::start_of(index), environment));
             files.push(ImportFile { path: name.into(), bytes: Vec::new() });
         }
 
@@ -121,6 +135,24 @@ impl ClientSelection {
         Ok(render::render_draft(draft))
     }
 
+    /// A variable as the readers get it. They open no files, so the URLs in the file that
+    /// `SHOUTRRR_FILE` names become the value of `SHOUTRRR`.
+    fn entry(&self, name: &str, place: ImportPlace, environment: &Environment) -> NodeEntry {
+        if self.tool == Tool::Favonia
+            && name == "SHOUTRRR_FILE"
+            && let Some(urls) = notification_urls_in_file(environment)
+        {
+            return NodeEntry::new("SHOUTRRR", place, DraftValue::Literal(urls));
+        }
+
+        let value = if self.credentials.contains(&name) {
+            DraftValue::Reference(format!("env:{name}"))
+        } else {
+            DraftValue::Literal(environment.setting(name).unwrap_or_default().to_owned())
+        };
+        NodeEntry::new(name, place, value)
+    }
+
     /// Errors only show hostnames, because most other values can contain a secret.
     fn location(&self, name: &str, environment: &Environment) -> ConfigLocation {
         let input = ConfigInput::Variable(name.into());
@@ -129,6 +161,17 @@ impl ClientSelection {
             _ => ConfigText::secret_location(input),
         }
     }
+}
+
+/// The content of `SHOUTRRR_FILE`. `None` if it cannot be read, or another variable replaces it.
+fn notification_urls_in_file(environment: &Environment) -> Option<String> {
+    if ["SHOUTRRR", "DYNFLARE_NOTIFY_FILE"].iter().any(|name| environment.get(name).is_some()) {
+        return None;
+    }
+
+    let result = secret_from_variables(&["SHOUTRRR"], "the URLs", FieldLines::Several, environment);
+    let (urls, _) = result?.ok()?;
+    Some(urls.expose().to_owned())
 }
 
 /// The errors for the client's variables that affect the records, and have not been converted.

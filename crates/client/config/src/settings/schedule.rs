@@ -9,6 +9,7 @@ use crate::values::origin::{ConfigInput, ConfigLocation, Setting};
 use crate::values::shown_value::EffectiveSetting;
 use crate::values::value::LocatedValue;
 use dynflare_net::text::quantity::show_duration;
+use std::cell::LazyCell;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -27,10 +28,21 @@ pub(crate) fn read(reader: &mut ConfigReader<'_>) -> Setting<Schedule> {
     let interval = reader
         .setting("interval", None, |value| value.duration(MIN_INTERVAL..=MAX_INTERVAL).map(Some));
     let zone = reader.setting("schedule_timezone", None, |value| parse_time_zone(value).map(Some));
-    // The system's time zone is only looked up for a schedule.
-    let time_zone = || zone.value.clone().map_or_else(|| system_time_zone(environment), Ok);
+
+    // The system's time zone is only looked up for a schedule. If `TZ` is unknown, a replaced
+    // client has used UTC, so its container must still start.
+    let system_zone = LazyCell::new(|| system_time_zone(environment));
+    let is_switched = layers.replaced_client.is_some();
+    let time_zone = || match &zone.value {
+        Some(zone) => Ok(zone.clone()),
+        None if is_switched && system_zone.is_err() => Ok(ScheduleTimeZone::utc()),
+        None => (*system_zone).clone(),
+    };
     let schedule =
         reader.setting("schedule", None, |value| parse_schedule(value, &time_zone).map(Some));
+    if is_switched && let Some(Err(error)) = LazyCell::get(&system_zone) {
+        reader.add(utc_warning(error));
+    }
 
     let no_effect_error = |key: &str, reason: &str| {
         let location = layers.location(key)?;
@@ -89,6 +101,13 @@ fn system_time_zone(environment: &Environment) -> Result<ScheduleTimeZone, Diagn
         let location = ConfigLocation::of_text(input, variable.unwrap_or_default());
         Diagnostic::error(error.message, &location).with_hint(error.hint)
     })
+}
+
+/// The warning that replaces the error of [`system_time_zone`] in a switched container.
+fn utc_warning(error: &Diagnostic) -> Diagnostic {
+    Diagnostic::without_location(format!("$TZ: {}, so the schedule uses UTC", error.message()))
+        .with_hint("set TZ to a name such as Europe/Berlin, or delete it")
+        .into_warning()
 }
 
 fn parse_schedule(

@@ -105,6 +105,12 @@ impl Environment {
         self.values.keys().map(String::as_str).filter(|name| self.get(name).is_some())
     }
 
+    /// The names of the variables that are set, but empty.
+    #[doc(hidden)]
+    pub fn empty_names(&self) -> impl Iterator<Item = &str> {
+        self.values.keys().map(String::as_str).filter(|name| self.get(name).is_none())
+    }
+
     /// Adds a variable.
     #[must_use]
     pub fn with(mut self, name: &str, value: &str) -> Self {

@@ -136,6 +136,7 @@ pub(super) const DDNS_GO: &[MappingRow] = &[
     none("eranet", NO_API),
     row("gcore", "gcore", SECRET_AS_TOKEN),
     row("godaddy", "godaddy", &[("api_key", "{id}"), ("api_secret", "{secret}")]),
+    row("godaddy", "godaddy", SECRET_AS_TOKEN),
     none("hipmdnsmgr", NO_API),
     row(
         "huaweicloud",

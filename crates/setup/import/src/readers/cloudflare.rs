@@ -313,11 +313,15 @@ pub(super) fn add_address_source(
     let source = match kind.trim() {
         "none" | "unmanaged" => return false,
         "static.empty" => {
-            draft.report_lost(
-                scalar,
-                "not supported; to delete records when there is no address, set `on_no_address = \
-                 \"delete\"`",
+            let setting = if draft.purpose == ImportPurpose::Switch {
+                "DYNFLARE_ON_NO_ADDRESS=delete"
+            } else {
+                "on_no_address = \"delete\""
+            };
+            let reason = format!(
+                "not supported; to delete records when there is no address, set `{setting}`"
             );
+            draft.report_lost(scalar, reason);
             return false;
         }
         "cloudflare.trace" | "cloudflare" | "" => {
@@ -381,8 +385,10 @@ fn read_times(draft: &mut ImportDraft, variables: &SettingTable) {
             draft.set_schedule(&scalar);
         }
     }
-    // `schedule_timezone` is only valid together with `schedule`.
-    if draft.settings.iter().any(|setting| setting.key == "schedule")
+    // `schedule_timezone` is only valid together with `schedule`. A switched container still has
+    // `TZ`, which must not stop it if it is unknown.
+    if draft.purpose != ImportPurpose::Switch
+        && draft.settings.iter().any(|setting| setting.key == "schedule")
         && let Some(zone) = variables.harmless_scalar("TZ")
     {
         draft.set("schedule_timezone", &zone.text, &zone);

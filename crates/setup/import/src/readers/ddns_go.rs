@@ -57,7 +57,14 @@ fn read_configuration(draft: &mut ImportDraft, keys: &SettingTable) {
     draft.begin_input_section();
     let dns = keys.table("dns");
     let provider = dns.scalar_or("name", "alidns");
-    let credentials = dns.credentials(&["id", "secret", "extparam"]);
+    let mut credentials = dns.credentials(&["id", "secret", "extparam"]);
+    // When a user replaces GoDaddy's classic secret with a token, the old key stays in `id`.
+    if provider.text == "godaddy"
+        && dns.peek("secret").is_some_and(|secret| secret.starts_with("gd_"))
+        && let Some(key) = credentials.remove("id")
+    {
+        draft.report_needless(&key.scalar, "GoDaddy's personal access token needs no key");
+    }
     let account = custom::provider_account(draft, &provider, &credentials, &CALLBACK);
 
     let common_options = keys.options(&["ttl"]);

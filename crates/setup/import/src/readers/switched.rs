@@ -4,7 +4,7 @@
 //! those of the reader: they leave out the values that make no difference, and they give no advice
 //! that needs a configuration file.
 
-use crate::finding::ImportRemark::{Ignored, None};
+use crate::finding::ImportRemark::{Ignored, Lost, None};
 use crate::ledger::KnownSettings;
 use crate::tool::Tool;
 
@@ -33,14 +33,26 @@ const FAVONIA: KnownSettings = &[
          DYNFLARE_AUDIT_INTERVAL says",
     ),
     ("CF_DDNS_*", Ignored, "Dynflare does not read `config.json`"),
+    (
+        "IP4_DETECTION_FILTER IP6_DETECTION_FILTER",
+        Lost,
+        "filters are not supported; to refuse addresses, list their networks in DYNFLARE_DENY",
+    ),
+    (
+        "MANAGED_RECORDS_COMMENT_REGEX",
+        Lost,
+        "Dynflare recognizes its records by the owner name in their comment; if several instances \
+         update the same hostname, replace this variable and RECORD_COMMENT with DYNFLARE_OWNER",
+    ),
     ("QUIET", Ignored, "Dynflare does not log the update checks that change nothing"),
-    ("SHOUTRRR_FILE", Ignored, "Dynflare does not read this variable"),
+    ("SHOUTRRR_FILE", Ignored, "the file is empty, or cannot be read"),
     ("UPDATE_ON_START", Ignored, "Dynflare always checks your records when it starts"),
     (
         "UPDATE_TIMEOUT",
         Ignored,
         "each request has its own time limit, which grows with DETECTION_TIMEOUT above 12s",
     ),
+    ("WAF_LISTS", Lost, "Dynflare needs a configuration file to update a list"),
 ];
 
 const DUCKDNS: KnownSettings = &[

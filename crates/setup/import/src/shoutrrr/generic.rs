@@ -42,8 +42,8 @@ pub(super) fn convert(
         || !METHODS.contains(&method.as_str())
     {
         return url.refuse(
-            "needs a host, no user name, and one of the methods GET, PATCH, POST and PUT: add a \
-             `[notify.NAME]` table with `type = \"webhook\"`, and put credentials into `headers`",
+            "needs a host, no user name, and one of the methods GET, PATCH, POST and PUT; for a \
+             login, add the parameter `@Authorization=VALUE`, which becomes a header",
         );
     }
 

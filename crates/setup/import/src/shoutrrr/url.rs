@@ -145,7 +145,7 @@ impl NotificationUrl {
 
     /// The scheme for messages. In a text that is not a URL, it could be anything.
     pub(super) fn shown_scheme(&self) -> String {
-        self.scheme.chars().filter(char::is_ascii_alphanumeric).take(20).collect()
+        self.scheme.chars().filter(|c| c.is_ascii_alphanumeric() || *c == '+').take(20).collect()
     }
 
     /// All remarks, including one for each parameter that is neither taken nor harmless.

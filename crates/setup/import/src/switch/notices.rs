@@ -13,7 +13,8 @@ pub(super) fn all(
     imported: &ImportedConfig,
     environment: &Environment,
 ) -> Vec<ConfigNotice> {
-    let differences = imported.findings.iter().filter_map(|one| difference(one, selection.tool));
+    let differences =
+        imported.findings.iter().filter_map(|one| difference(one, imported, selection.tool));
 
     let mut notices = vec![introduction(selection, imported, environment)];
     notices.extend(differences.unique_by(|notice| notice.message().to_owned()));
@@ -55,15 +56,21 @@ fn introduction(
 }
 
 /// The notice for a finding. Unknown variables have none, because they belong to other programs.
-fn difference(finding: &ImportFinding, tool: Tool) -> Option<ConfigNotice> {
-    let ImportFinding { setting, reason, .. } = finding;
+fn difference(
+    finding: &ImportFinding,
+    imported: &ImportedConfig,
+    tool: Tool,
+) -> Option<ConfigNotice> {
+    let ImportFinding { setting, reason, place, .. } = finding;
+    // The URLs can also come from `SHOUTRRR_FILE`.
+    let variable = if setting == "SHOUTRRR" { &imported.files[place.file] } else { setting };
     // The reason contains no secrets, and masking would destroy its example of a URL.
     let note = |message| ConfigNotice::new_note("", None).with_message(message);
 
     Some(match (finding.kind, setting.as_str()) {
         (ImportFindingKind::Unknown, _) => return None,
         (ImportFindingKind::Lost, "SHOUTRRR") => {
-            note(format!("you get no notifications at a URL in $SHOUTRRR: {reason}"))
+            note(format!("you get no notifications at a URL in ${variable}: {reason}"))
                 .with_hint(format!(
                     "change or delete this URL, or {}",
                     ReplacedClient::import_step()
@@ -72,18 +79,18 @@ fn difference(finding: &ImportFinding, tool: Tool) -> Option<ConfigNotice> {
         }
         (ImportFindingKind::Lost, "SHOUTRRR_FILE") => {
             note(format!("you get no notifications at the URLs in $SHOUTRRR_FILE: {reason}"))
-                .with_hint("rename the variable to DYNFLARE_NOTIFY_FILE")
+                .with_hint("check the path, and that the container's user may read the file")
                 .into_warning()
         }
         (ImportFindingKind::Lost | ImportFindingKind::Needless, _) => {
-            note(format!("${setting} is ignored: {reason}"))
+            note(format!("${variable} is ignored: {reason}"))
         }
         // favonia's client does the same, but users expect more when they edit this variable.
         (_, "PROXIED") if tool == Tool::Favonia => {
-            note(format!("${setting}: {reason}")).into_reminder()
+            note(format!("${variable}: {reason}")).into_reminder()
         }
         (ImportFindingKind::Changed | ImportFindingKind::Missing, _) => {
-            note(format!("${setting}: {reason}"))
+            note(format!("${variable}: {reason}"))
         }
     })
 }

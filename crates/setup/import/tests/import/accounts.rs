@@ -50,6 +50,25 @@ fn ddclient_password_with_an_email_login_is_a_global_api_key() {
 }
 
 #[test]
+fn ddns_go_has_a_token_or_a_classic_key_for_godaddy() {
+    for (id, secret, expected) in [
+        ("", "gd_pat_new", "token = \"gd_pat_new\"\n"),
+        ("retired", "gd_pat_new", "token = \"gd_pat_new\"\n"),
+        ("key", "classic", "api_key = \"key\"\napi_secret = \"classic\"\n"),
+    ] {
+        let file = format!(
+            "dnsconf:\n- ipv4: {{enable: true, gettype: url, domains: ['home:example.org']}}\n  \
+             dns: {{name: godaddy, id: '{id}', secret: {secret}}}\n"
+        );
+        let imported = one(&file);
+
+        let text = configuration(&imported);
+        assert!(text.contains(&format!("[providers.godaddy] # line 3\n{expected}")), "{text}");
+        assert_eq!(problems(&imported), [""; 0], "{file}");
+    }
+}
+
+#[test]
 fn ddclient_passwords_extend_to_the_next_space() {
     for (line, password) in [
         ("login=me, password=Ab3,dEf9 a.example.com,b.example.com", "Ab3,dEf9"),

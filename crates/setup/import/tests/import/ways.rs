@@ -128,6 +128,25 @@ fn never_replaces_an_unsupported_source() {
 }
 
 #[test]
+fn the_own_page_of_ddclient_only_uses_http_if_the_file_turns_ssl_off() {
+    let host = "protocol=noip, login=a, password=t home.example.com\n";
+    for (settings, scheme) in [
+        ("ssl=no\nuse=web, web=ip.example.net/ip", "http"),
+        ("ssl=no\nusev4=webv4, webv4=ip.example.net/ip, webv4-skip=IP", "http"),
+        ("ssl=no\nuse=web, web=https://ip.example.net/ip", "https"),
+        ("ssl=yes\nuse=web, web=ip.example.net/ip", "https"),
+        ("use=web, web=ip.example.net/ip", "https"),
+    ] {
+        let (configuration, _) = ddclient(&format!("{settings}\n{host}"));
+        let source = format!("\"url:{scheme}://ip.example.net/ip\"");
+        assert!(configuration.contains(&source), "{settings}: {configuration}");
+    }
+
+    let (configuration, _) = ddclient(&format!("ssl=no\nuse=web, web=checkip.dyndns.org/\n{host}"));
+    assert!(!configuration.contains("url:"), "{configuration}");
+}
+
+#[test]
 fn keeps_the_address_family_of_the_other_program() {
     let host = "protocol=noip, login=a, password=t home.example.com\n";
     for (path, family) in [

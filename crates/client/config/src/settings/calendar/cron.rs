@@ -36,6 +36,11 @@ const PROBE_START: Timestamp = Timestamp::from_secs(1_767_225_600);
 pub struct ScheduleTimeZone(TimeZone);
 
 impl ScheduleTimeZone {
+    /// Coordinated Universal Time, which needs no database.
+    pub(crate) fn utc() -> Self {
+        Self(TimeZone::UTC)
+    }
+
     /// The time zone of the system, or UTC if it has none. `variable` is the value of `TZ`. If that
     /// cannot be used, for example in a container without time zone files, this is an error: the
     /// schedule would have other times.

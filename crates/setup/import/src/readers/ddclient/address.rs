@@ -100,6 +100,14 @@ fn family_of_use(
     if is_v6 { Families::V6 } else { Families::V4 }
 }
 
+/// The URL of the page in `web`. Without a scheme, it only uses HTTP if the file says `ssl=no`.
+fn page_url(url: String, settings: &SettingTable) -> String {
+    // `ssl` does not count as read, because the provider still gets HTTPS, which needs a remark.
+    let ssl = settings.peek("ssl").map(|text| settings.label("ssl").with_text(&text));
+    let is_off = ssl.is_some_and(|ssl| ssl.as_bool() == Some(false));
+    if is_off && !url.contains("://") { format!("http://{url}") } else { url }
+}
+
 /// Converts the address source in `use`, `usev4` or `usev6`.
 fn convert_source(
     draft: &mut ImportDraft,
@@ -124,6 +132,7 @@ fn convert_source(
     let reason = match (kind, value) {
         // Without a dot or slash, the value is the name of a service that ddclient knows.
         ("web", Some(url)) if url.contains(['.', '/']) && !url.starts_with("nsupdate.info-") => {
+            let url = page_url(url, settings);
             return if skip.is_some() {
                 source::classify_page(&url, prefix, families)
             } else {
