@@ -7,7 +7,7 @@
 
 mod record_changes;
 
-use crate::history_entries::ShownEvents;
+use crate::history_entries::{ONE_CHECK, ShownEvents};
 use crate::history_event::{HistoryEvent, HistoryEventDetails};
 use crate::status::DaemonStatus;
 use dynflare_core::Timestamp;
@@ -36,6 +36,8 @@ pub struct AddressPeriod<'a> {
     pub(super) position: usize,
     /// The records that have received the address.
     records: BTreeSet<&'a RecordIdentity>,
+    /// Their hostnames, without those that were only added later.
+    names: BTreeSet<&'a str>,
 }
 
 impl<'a> AddressPeriod<'a> {
@@ -49,11 +51,12 @@ impl<'a> AddressPeriod<'a> {
             has_previous_period: false,
             position,
             records: BTreeSet::new(),
+            names: BTreeSet::new(),
         }
     }
 
     pub(super) fn names(&self) -> BTreeSet<&'a str> {
-        self.records.iter().map(|record| record.name.as_str()).collect()
+        self.names.clone()
     }
 }
 
@@ -186,10 +189,22 @@ impl<'a> Periods<'a> {
     /// entry, so that the replaced value is shown.
     fn note_follower(&mut self, change: &AddressChange<'a>) -> bool {
         let Some(index) = self.open.get(&network(change.to)) else { return false };
+        let period = &mut self.all[*index];
 
-        let is_first_time = self.all[*index].records.insert(change.record);
+        let is_first_time = period.records.insert(change.record);
         let had_own_address = change.from.is_none_or(|from| self.replaced.contains(&network(from)));
-        is_first_time && had_own_address && !change.is_creation
+        let has_followed = is_first_time && had_own_address && !change.is_creation;
+
+        // The first check creates or takes over its records. A later task has its own entry.
+        let is_counted = if change.event.at.distance(period.start) <= ONE_CHECK {
+            has_followed || period.previous.is_none()
+        } else {
+            has_followed && !change.is_of_task
+        };
+        if is_counted {
+            period.names.insert(&change.record.name);
+        }
+        has_followed
     }
 
     /// No event ends an address if the state was lost or its job was removed. Unless a record still

@@ -257,12 +257,35 @@ fn neither_a_repaired_record_nor_a_second_job_starts_an_address() {
     assert_eq!(
         lines(&events),
         [
-            format!("0 IPv4 address: {OLD} (2 hostnames)"),
+            format!("0 IPv4 address: {OLD}"),
             format!("100 a A at cloudflare: created {OLD}"),
             format!("200 b A at cloudflare: 198.51.100.9 -> {OLD}"),
             format!("300 new IPv4 address: {OLD} -> {NEW}"),
         ]
     );
+}
+
+#[test]
+fn an_address_only_counts_the_hostnames_that_have_followed_it() {
+    let at = Timestamp::from_secs;
+    let task = HistoryEventDetails::Task {
+        summary: "added outdated".to_owned(),
+        records: vec![record("outdated A")],
+        removed: vec![],
+    };
+    let events = [
+        address(at(0), None, OLD),
+        change("a A", at(0), &[], OLD),
+        change("slow A", at(0), &["198.51.100.9"], OLD),
+        address(at(1_000), Some(OLD), NEW),
+        change("a A", at(1_000), &[OLD], NEW),
+        change("new A", at(1_010), &[], NEW),
+        change("slow A", at(2_000), &[OLD], NEW),
+        change("outdated A", at(3_000), &[OLD], NEW),
+        HistoryEvent::new(at(3_000), None, task),
+    ];
+    assert_eq!(lines(&events)[0], format!("0 IPv4 address: {OLD} (2 hostnames)"));
+    assert_eq!(lines(&events)[3], format!("1000 new IPv4 address: {OLD} -> {NEW} (2 hostnames)"));
 }
 
 #[test]

@@ -15,7 +15,7 @@ pub(super) struct AddressChange<'a> {
     pub(super) from: Option<IpAddr>,
     pub(super) to: IpAddr,
     pub(super) is_creation: bool,
-    is_of_task: bool,
+    pub(super) is_of_task: bool,
 }
 
 impl<'a> AddressChange<'a> {
