@@ -406,6 +406,18 @@ async fn a_run_only_contacts_the_hosts_that_check_shows() {
 }
 
 #[dynflare_testkit::test]
+async fn check_shows_the_router_unless_the_daemon_leaves_it_alone() {
+    for (setting, is_asked) in [("", true), ("router_events = 'off'", false)] {
+        let folder = Folder::new();
+        let config = format!("version = 1\nrecords = ['home.example.org']\n{setting}");
+        let contacts = SandboxedUser::new(&folder, &config).access().await["contacts"].take();
+
+        let hosts = listed(&contacts, "hosts", |_| true);
+        assert_eq!(hosts.contains("your router"), is_asked, "{contacts}");
+    }
+}
+
+#[dynflare_testkit::test]
 async fn programs_cannot_read_the_environment_or_the_memory_of_dynflare() {
     let folder = Folder::new();
     let script = "for file in environ mem; do (: < /proc/$PPID/$file) 2> /dev/null && echo $file; \

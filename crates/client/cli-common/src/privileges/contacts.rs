@@ -35,7 +35,8 @@ pub(crate) fn contacts(settings: &Settings) -> Vec<ContactGroup> {
         let sentinels = sentinel::sources(&settings.pool, general.privacy.value);
         of_daemon.extend(sentinels.iter().flat_map(Source::resources));
     }
-    if settings.router_events.value == RouterEventMode::Subscribe {
+    // Without a subscription, the daemon still asks the router whether it is behind CGNAT.
+    if settings.router_events.value != RouterEventMode::Off {
         of_daemon.push(Resource::host(router::DEFAULT_HOST));
     }
     of_daemon.retain(|resource| !sources.contains(resource));
