@@ -145,6 +145,15 @@ async fn masks_secrets_that_an_error_response_repeats() {
 }
 
 #[dynflare_testkit::test]
+async fn the_hint_after_a_refusal_has_no_empty_list_of_credentials() {
+    let (server, state) = server().await;
+    state.lock().expect("the mutex is not poisoned").answer = Some((403, "no".to_owned()));
+
+    let (_, text) = run_with_config(&Folder::new(), "update", &config(server.base(), "")).await;
+    assert!(text.contains("check the credentials") && !text.contains("credentials: "), "{text}");
+}
+
+#[dynflare_testkit::test]
 async fn masks_credentials_written_directly_into_a_url_or_header() {
     let (server, state) = server().await;
     let folder = Folder::new();

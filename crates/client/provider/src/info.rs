@@ -424,6 +424,10 @@ impl ProviderInfo {
         if fields.is_empty() {
             fields.extend(self.setup_fields());
         }
+        // A custom provider describes none.
+        if fields.is_empty() {
+            return "check the credentials".to_owned();
+        }
 
         let mut clauses =
             fields.iter().map(|field| format!("`{}` is {}", field.key, field.description));
