@@ -6,6 +6,7 @@ use dynflare_daemon::control::{ControlSocket, ControlSocketError};
 use dynflare_daemon::trigger;
 use dynflare_messages::container;
 use dynflare_messages::problem::Problem;
+use dynflare_messages::step::uses_variables;
 use dynflare_net::error::os_error_text;
 use dynflare_net::http_server::listen::HttpServer;
 use dynflare_net::interfaces::own_machine::link_address;
@@ -162,9 +163,11 @@ impl StatusPageListeners {
 
 /// How to move the page without changing who can open it.
 fn move_hint(settings: &Settings) -> &'static str {
-    if settings.has_full_page_address() {
+    if settings.has_full_page_address() && uses_variables() {
+        "choose another address with DYNFLARE_LISTEN"
+    } else if settings.has_full_page_address() {
         "choose another address with `listen`"
-    } else if container::current().is_some() {
+    } else if container::current().is_some() || uses_variables() {
         "choose another port with `listen`, as in `DYNFLARE_LISTEN=:PORT`"
     } else {
         "choose another port with `listen = \":PORT\"`"

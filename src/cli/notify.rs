@@ -10,7 +10,9 @@ use dynflare_cli_common::state_dirs::StateDirs;
 use dynflare_cli_common::table::table;
 use dynflare_config::{Diagnostic, Settings};
 use dynflare_core::fault::Fault;
+use dynflare_core::saved_state::RecordListKind;
 use dynflare_messages::explanation::fault_cause;
+use dynflare_messages::step::current_list;
 use dynflare_net::resource::Resource;
 use dynflare_notification_services::kinds::ChannelPurpose;
 use dynflare_notify as notify;
@@ -121,7 +123,10 @@ pub(super) async fn test(names: &[String], settings: &Settings, output: &Output)
 
 /// The error if this user has no targets. Those of the system service need `sudo`.
 fn no_targets_error(service_hint: Option<String>) -> Diagnostic {
-    let instruction = if cfg!(feature = "setup") {
+    let has_variables = matches!(current_list(), RecordListKind::Variable(_));
+    let instruction = if cfg!(feature = "setup") && has_variables {
+        "set DYNFLARE_NOTIFY to a URL such as ntfy://TOPIC"
+    } else if cfg!(feature = "setup") {
         "add one with `dynflare notify add`, which asks for a URL such as ntfy://TOPIC"
     } else {
         "add a table such as `[notify.ntfy]` with `topic = \"…\"` to the configuration file"

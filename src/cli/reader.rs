@@ -2,8 +2,7 @@
 
 use crate::cli::general_options::COMMAND_OPTIONS;
 use dynflare_cli_common::reader_files;
-use dynflare_config::{ConfigArguments, Environment, record_list};
-use dynflare_core::saved_state::RecordListKind;
+use dynflare_config::{ConfigArguments, Environment, only_has_variables, record_list};
 use dynflare_messages::shell::{CommandPrivileges, CommandReader, FileOption, ProgramNames};
 use std::ffi::OsString;
 
@@ -15,14 +14,15 @@ pub(super) fn describe(
     environment: &Environment,
 ) {
     let privileges = CommandPrivileges::detect(|name| environment.get(name));
-    // The advice of an import is about its new file.
-    let hostnames = if running == "import" {
-        RecordListKind::File
-    } else {
-        record_list(environment, arguments)
-    };
+    let mut reader = CommandReader { privileges, program, ..for_command(running) };
 
-    CommandReader { privileges, program, hostnames, ..for_command(running) }.make_current();
+    // The advice of an import is about its new file.
+    if running != "import" {
+        reader.hostnames = record_list(environment, arguments);
+        reader.only_has_variables = only_has_variables(environment, arguments);
+    }
+
+    reader.make_current();
     reader_files::use_arguments(arguments, environment);
 }
 

@@ -13,6 +13,7 @@ use dynflare_core::record::{RecordAttributes, RrSetKey};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::state_file::LoadedState;
 use dynflare_messages::problem::Problem;
+use dynflare_messages::step::HintStep;
 use dynflare_provider::{Adapter, ProviderZone, RecordFilter};
 use dynflare_report::event::LogEvent;
 use dynflare_report::json as report;
@@ -168,8 +169,11 @@ async fn explain_fault(adapter: &Adapter, record: &RecordSettings, fault: Fault)
     }
     let Some(zone) = &record.zone else { return fault };
 
-    let explained = adapter.explain_wrong_zone(&record.account, zone, record.key()).await;
-    explained.map_or(fault, |(_, explanation)| explanation)
+    let explained = adapter.explain_wrong_zone(zone, record.key()).await;
+    let Some((zone, explanation)) = explained else { return fault };
+
+    let step = HintStep::write_zone(&record.account, &zone, record.key());
+    explanation.with_hint(step.current_words())
 }
 
 /// Lists the whole zone, or only the configured names if the provider cannot list a zone. A name

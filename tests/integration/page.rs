@@ -5,6 +5,8 @@ mod drafts;
 #[cfg(target_os = "linux")]
 mod forms;
 #[cfg(unix)]
+mod hints;
+#[cfg(unix)]
 mod login;
 #[cfg(unix)]
 mod notifications;

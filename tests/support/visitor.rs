@@ -1,5 +1,6 @@
 //! Uses the forms of the web UI over HTTP, as a browser would.
 
+use crate::support::web_page::{Button, Page};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
@@ -105,6 +106,23 @@ impl Visitor {
 
     pub(crate) async fn get(&mut self, path: &str) -> Response {
         self.follow(self.send("GET", path, "", "").await).await
+    }
+
+    /// Presses the first of these buttons, with the answers that its form shows.
+    pub(crate) async fn press(
+        &mut self,
+        page: &Response,
+        is_wanted: impl Fn(&Button) -> bool,
+    ) -> Response {
+        for form in Page::parse(&page.body).forms {
+            if let Some(button) = form.buttons.iter().find(|button| is_wanted(button)) {
+                let path = format!("/{}", form.action.trim_start_matches("./"));
+                return self
+                    .follow(self.send("POST", &path, "", &form.body_with(button)).await)
+                    .await;
+            }
+        }
+        panic!("no such button: {page:?}");
     }
 
     /// Submits the form of a page, and returns the next one.

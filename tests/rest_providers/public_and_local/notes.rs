@@ -115,8 +115,8 @@ async fn a_deletion_is_only_announced_for_records_that_dynflare_has_created() {
         fs::remove_file(site).expect("an own file");
         let errors = update().await.stderr;
         let start = "note: nginx no longer requests shop.example.org; ";
-        let end =
-            "; if the hostname or an alias of it is still in use, add the hostname to `records`";
+        let end = "; if the hostname or an alias of it is still in use, add `shop.example.org` to \
+                   `records`";
         let note = errors.lines().find_map(|line| line.strip_prefix(start));
         assert_eq!(note, expected.map(|text| format!("{text}{end}")).as_deref(), "{errors}");
     }

@@ -1,7 +1,9 @@
 //! Each kind of step in a hint, for each kind of reader who can get it. The user does what the
 //! words say. Dynflare must then still run, without the message.
 
+mod accounts;
 mod home;
+mod network;
 mod user;
 
 use dynflare_testkit::cloudflare::FakeRecord;
@@ -117,6 +119,17 @@ async fn a_new_hostname_can_get_the_proxy_or_stay_direct() {
             assert_eq!(home.records("home")[0].proxied, is_proxied, "{:?}", home.reader);
         }
     }
+}
+
+#[dynflare_testkit::test(multi_thread)]
+async fn after_one_direct_hostname_a_later_website_of_favonia_keeps_the_proxy() {
+    let Some(mut home) = Home::new(Favonia) else { return };
+    home.create(FakeRecord::new("A", "www.example.org", IPV4).proxied());
+    home.follow("update", "would make your IP address public", "SSH or games, ");
+
+    home.set_hostnames(&[HOME, "blog.example.org"]);
+    home.run("update").exits(0);
+    assert!(!home.records("home")[0].proxied && home.records("blog")[0].proxied);
 }
 
 #[dynflare_testkit::test(multi_thread)]

@@ -4,6 +4,7 @@
 //! ones. They run on the test's thread, and are at rest when they cause no more packets.
 
 use super::clock::{ClockLibrary, HOUR, MINUTE, SteppedProcess, Time};
+use crate::advice::assert_no_file_syntax;
 use crate::support::lab::TOKEN;
 use crate::support::program::dynflare;
 use dynflare_source::SOURCES;
@@ -174,7 +175,9 @@ impl SwitchedHome {
     }
 
     fn log(&self) -> String {
-        fs::read_to_string(self.folder.path().join("log")).expect("the file was created")
+        let log = fs::read_to_string(self.folder.path().join("log")).expect("the file was created");
+        assert_no_file_syntax(&log);
+        log
     }
 
     /// Whether any packet has gone to the IP lookup services of `cloudflare`, or to `others`.
@@ -236,6 +239,36 @@ fn a_single_run_with_favonias_settings_only_prints_something_with_a_change() {
 
     run_once(&mut home, &[("IP6_PROVIDER", "none"), ("DYNFLARE_PRIVACY", "open")]);
     assert!(home.has_asked("others"), "{}", home.log());
+}
+
+#[test]
+fn on_a_bad_day_no_hint_has_the_syntax_of_the_file() {
+    let records = [("CLOUDFLARE_API_TOKEN", TOKEN), ("RECORDS", NAME)];
+    let oznu = [("API_KEY", TOKEN), ("ZONE", "example.org"), ("SUBDOMAIN", "home")];
+
+    for client in [&records[..], &FAVONIA, &oznu] {
+        let Some(mut home) = SwitchedHome::new() else { return };
+        let settings =
+            [("DYNFLARE_PRIVACY", "provider-only"), ("DYNFLARE_MAX_CHANGES_PER_HOUR", "1")];
+        let mut daemon = home.start(client, &settings);
+        let mut wait_for_hint = |home: &mut SwitchedHome, hint: &str| {
+            assert!(home.wait(&mut daemon, 25 * MINUTE), "{}", home.log());
+            assert!(home.log().contains(hint), "{}", home.log());
+        };
+
+        wait_for_hint(&mut home, "first check");
+        home.lab.set_wan([11, 22, 33, 45].into());
+        wait_for_hint(&mut home, "-> 11.22.33.45");
+        home.lab.set_wan([11, 22, 33, 46].into());
+        wait_for_hint(&mut home, "DYNFLARE_MAX_CHANGES_PER_HOUR");
+
+        home.cloudflare.remove_token(TOKEN);
+        wait_for_hint(&mut home, "Dynflare reads the token from");
+
+        let lookups = format!("ip daddr {{ {CLOUDFLARE_LOOKUPS}, 1.1.1.1 }}");
+        home.lab.block(LabHost::HOME, &lookups, PacketAction::Drop);
+        wait_for_hint(&mut home, "set `DYNFLARE_PRIVACY=open`");
+    }
 }
 
 #[test]

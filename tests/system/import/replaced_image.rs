@@ -122,7 +122,9 @@ async fn a_new_name_next_to_proxied_ones_only_gets_the_safe_default_without_a_ch
         let ran = container.run("update", &choice.replace("home", "new"));
         let has_direct_record = container.record("new").is_some_and(|record| !record.proxied);
         assert_eq!(has_direct_record, is_direct, "{choice}: {ran:?}");
-        assert_eq!(ran.stderr.contains("`PROXIED=false`"), !is_direct, "{choice}: {ran:?}");
+        let step =
+            if choice == OZNU { "`PROXIED=false`" } else { "`PROXIED=!is(new.example.org)`" };
+        assert_eq!(ran.stderr.contains(step), !is_direct, "{choice}: {ran:?}");
         assert!(!ran.stderr.contains("proxied=") && !ran.stderr.contains(" set new"), "{ran:?}");
     }
 }

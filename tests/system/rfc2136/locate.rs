@@ -60,7 +60,7 @@ async fn explains_that_the_name_is_in_another_zone() {
                 Rfc2136Transport::Auto,
                 Some(KEYS[0]),
             )));
-            let explained = adapter.explain_wrong_zone("bind", &name(configured), &key).await;
+            let explained = adapter.explain_wrong_zone(&name(configured), &key).await;
             let fault = explained.map_or(fault, |(_, explanation)| explanation);
             assert_eq!(fault.what, expected, "{:?}", case.server.kind());
         }

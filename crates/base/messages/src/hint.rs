@@ -25,6 +25,8 @@ pub enum HintAction {
     ShowAccounts,
     /// Show the answer of each source.
     ShowAnswers,
+    /// Show the page of this hostname, which starts with its account.
+    ShowHostname(String),
     /// Show the notification targets, where one can be tested.
     ShowNotifications,
     /// Give one or more hostnames the same options.

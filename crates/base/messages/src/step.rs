@@ -13,7 +13,8 @@ pub use replaced_client::ReplacedClient;
 
 use crate::hint::{Hint, HintAction};
 use crate::shell::{CommandReader, quote};
-use dynflare_core::record::RecordType;
+use dynflare_core::name::DomainName;
+use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_core::saved_state::RecordListKind;
 use itertools::Itertools as _;
 use std::fmt;
@@ -39,6 +40,17 @@ pub enum HintStep {
     WriteTypes(String, &'static str),
     /// Decide whether a hostname without records gets the proxy. Its name is left out, too.
     ChooseProxy(bool),
+    /// Let this hostname without records bypass the proxy, but no later one.
+    BypassProxy(String),
+    /// Write a record with the zone that really contains it.
+    WriteZone {
+        /// That zone.
+        zone: String,
+        /// The hostname within it, or `@` for the zone itself.
+        name: String,
+        /// The corrected entry.
+        entry: String,
+    },
     /// Only update this type of a hostname, and leave its record of the other type as it is.
     KeepOtherType(StepHostname, RecordType),
     /// Let a record get its address from an interface.
@@ -47,7 +59,7 @@ pub enum HintStep {
     AddSourceOption(&'static str),
     /// Accept the addresses in this network, although they are not public.
     Allow(String),
-    /// Give a general setting a value that needs no quotes.
+    /// Give a general setting this value.
     Setting(&'static str, String),
 }
 
@@ -59,6 +71,13 @@ impl HintStep {
         value: impl fmt::Display,
     ) -> Self {
         Self::SetOptions(hostname.into(), vec![(key, value.to_string())])
+    }
+
+    /// Gives a record of this account the zone that contains it.
+    pub fn write_zone(account: &str, zone: &DomainName, key: &RrSetKey) -> Self {
+        let name = key.name.relative_to(zone).unwrap_or("@").to_owned();
+        let entry = format!("{account}:{zone}:{}:{name}", key.rtype);
+        Self::WriteZone { zone: zone.to_string(), name, entry }
     }
 
     /// Turns a general setting on.
@@ -135,6 +154,10 @@ impl HintStep {
             (Self::ChooseProxy(is_on), _) => {
                 format!("give it the option `proxied={is_on}`, as in `HOSTNAME?proxied={is_on}`")
             }
+            (Self::BypassProxy(_), _) => Self::ChooseProxy(false).words(list),
+            (Self::WriteZone { zone, entry, .. }, _) => {
+                format!("write the zone {zone} in the record, such as `{entry}`")
+            }
             (Self::ChooseInterface, _) => "add `&source=interface:NAME` to the record".to_owned(),
             (Self::AddSourceOption(option), _) => {
                 format!("add `?{option}` to the source, as in `interface:eth0?{option}`")
@@ -180,16 +203,34 @@ pub fn current_list() -> RecordListKind {
     CommandReader::current().hostnames.clone()
 }
 
-/// What the reader of this process calls a general setting: `` `deny` `` or `DYNFLARE_DENY`.
+/// Whether the reader of this process changes a setting with its environment variable.
+pub fn uses_variables() -> bool {
+    has_variables(&current_list())
+}
+
+fn has_variables(list: &RecordListKind) -> bool {
+    matches!(list, RecordListKind::Variable(_)) || CommandReader::current().only_has_variables
+}
+
+/// What the reader of this process calls a setting: `` `deny` `` or `DYNFLARE_DENY`. A key in a
+/// table is written as `discovery.domains`.
 pub fn setting_name(key: &str) -> String {
-    match current_list() {
-        RecordListKind::Variable(_) => variable(key),
-        _ => format!("`{key}`"),
+    if uses_variables() {
+        return variable(key);
     }
+    format!("`{}`", key.trim_start_matches("discovery."))
+}
+
+/// How the reader of this process lists an entry for an app, next to the discovery settings.
+pub fn listing_step(entry: &str) -> String {
+    if uses_variables() {
+        return HintStep::Add(vec![entry.to_owned()]).current_words();
+    }
+    format!("add `{entry}` to `records`")
 }
 
 fn variable(key: &str) -> String {
-    format!("DYNFLARE_{}", key.to_ascii_uppercase())
+    format!("DYNFLARE_{}", key.to_ascii_uppercase().replace('.', "_"))
 }
 
 /// What a hint calls a list that the reader edits by hand. `None` if commands change it.
@@ -226,19 +267,19 @@ fn removal(hostname: &str, list: &str) -> String {
 }
 
 fn allowing(network: &str, list: &RecordListKind) -> String {
-    match list {
-        RecordListKind::Variable(_) => format!("add `{network}` to {}", variable("allow")),
-        _ => format!(
-            "use `--allow {network}`, or set `allow = [\"{network}\"]` in the configuration file"
-        ),
+    if has_variables(list) {
+        return format!("add `{network}` to {}", variable("allow"));
     }
+    format!("use `--allow {network}`, or set `allow = [\"{network}\"]` in the configuration file")
 }
 
 fn setting(key: &str, value: &str, list: &RecordListKind) -> String {
-    match list {
-        RecordListKind::Variable(_) => format!("set `{}={value}`", variable(key)),
-        _ => format!("set `{key} = {value}`"),
+    if has_variables(list) {
+        return format!("set `{}={value}`", variable(key));
     }
+
+    let is_text = value.parse::<bool>().is_err() && value.parse::<u64>().is_err();
+    if is_text { format!("set `{key} = {value:?}`") } else { format!("set `{key} = {value}`") }
 }
 
 #[cfg(test)]

@@ -67,7 +67,7 @@ pub use keys::general::{AddressDisclosure, KEYS};
 pub use keys::key::ConfigKey;
 pub use keys::page_address::PageAddress;
 pub use load::arguments::ConfigArguments;
-pub use load::client_variables::{client_variables, record_list};
+pub use load::client_variables::{client_variables, only_has_variables, record_list};
 pub use load::variables::{PAGE_PASSWORD_VARIABLES, SETUP_LISTEN};
 pub use load::{
     MIN_PASSWORD_LENGTH, SecretsToRead, chosen_config_path, config_path, connection_variables,

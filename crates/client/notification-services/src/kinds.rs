@@ -5,6 +5,7 @@
 
 use crate::template;
 use dynflare_messages::hint::Hint;
+use dynflare_messages::step::setting_name;
 use std::time::Duration;
 
 mod fields;
@@ -61,7 +62,8 @@ impl ChannelKind {
             }
             None => {
                 format!(
-                    "set `interval`, because {title} raises an alarm without regular update checks"
+                    "set {}, because {title} raises an alarm without regular update checks",
+                    setting_name("interval")
                 )
             }
         };

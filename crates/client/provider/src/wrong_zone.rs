@@ -6,11 +6,10 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
 
 impl Adapter {
-    /// The zone that contains a record of `account` if it is not the configured one, and the fault
-    /// that explains this with the corrected record. `None` if the account has no such zone.
+    /// The zone that contains a record if it is not the configured one, and the fault that says
+    /// so. `None` if the account has no such zone.
     pub async fn explain_wrong_zone(
         &self,
-        account: &str,
         configured: &DomainName,
         key: &RrSetKey,
     ) -> Option<(DomainName, Fault)> {
@@ -30,11 +29,6 @@ impl Adapter {
             format!("{zone} is a zone of its own, and not a part of {configured}")
         };
 
-        let name = key.name.relative_to(&zone).unwrap_or("@");
-        let hint = format!(
-            "write the zone {zone} in the record, such as `{account}:{zone}:{}:{name}`",
-            key.rtype
-        );
-        Some((zone, Fault::new(FaultClass::NoSuchZone, cause).with_hint(hint)))
+        Some((zone, Fault::new(FaultClass::NoSuchZone, cause)))
     }
 }

@@ -22,7 +22,7 @@ use dynflare_messages::container;
 use dynflare_messages::explanation::{Explanation, fault_cause};
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::record::Ipv6Remedy;
-use dynflare_messages::step::{HintStep, current_list, setting_name};
+use dynflare_messages::step::{HintStep, setting_name, uses_variables};
 use dynflare_net::is_unanswered_lookup;
 use itertools::Itertools;
 
@@ -413,7 +413,7 @@ fn explain_detour(subject: &str, detour: &Detour, hint: String) -> Explanation {
                 format!("{subject} probably belongs to your VPN on the interface `{interface}`");
             let mut hint = Hint::from(hint);
             // Only a file can define uplinks.
-            if !matches!(current_list(), RecordListKind::Variable(_)) {
+            if !uses_variables() {
                 hint =
                     hint.with_detail("to keep the VPN, define an uplink for the normal interface");
             }

@@ -4,14 +4,14 @@
 //! the hostname, so that all of them share one line, which lists each hostname once.
 
 use crate::event::{AppFinding, RecordEvent, RecordOutcome};
-use crate::option_place::OptionPlace;
+use crate::option_place::direct_step;
 use crate::record_problem::ListLength;
 use crate::words::{group, values};
 use dynflare_core::address::Family;
 use dynflare_core::saved_state::left_name::{LeftName, LeftReason};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::record::RecordIdentity;
-use dynflare_messages::step::HintStep;
+use dynflare_messages::step::{HintStep, listing_step};
 use itertools::Itertools;
 
 /// Where a hostname leads that is left alone: `alias of home.example.org, which Dynflare updates`.
@@ -79,7 +79,7 @@ fn single_family_text(event: &RecordEvent, left: &LeftName) -> Option<String> {
         return Some(format!(
             "no AAAA record is added, because that would reveal the IP address that Cloudflare's \
              proxy hides; to publish IPv6 anyway, {}",
-            OptionPlace::of(event).proxy_step(false)
+            direct_step(event)
         ));
     }
     if event.entry.app.is_some() && left.wildcard.is_none() {
@@ -87,7 +87,7 @@ fn single_family_text(event: &RecordEvent, left: &LeftName) -> Option<String> {
     }
 
     let step = match event.entry.app {
-        Some(_) => format!("add `{}:auto:A+AAAA:HOSTNAME` to `records`", event.account),
+        Some(_) => listing_step(&format!("{}:auto:A+AAAA:HOSTNAME", event.account)),
         None => HintStep::WriteTypes(event.account.clone(), "A+AAAA").words(&event.list()),
     };
     let only = left.wildcard.as_ref().map_or_else(

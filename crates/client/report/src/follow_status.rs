@@ -9,6 +9,8 @@ use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 use dynflare_core::saved_state::{AddressDoubt, RecordListKind, SavedState};
+use dynflare_messages::hint::{Hint, HintAction};
+use dynflare_messages::step::{setting_name, uses_variables};
 use itertools::Itertools as _;
 use serde::{Deserialize, Serialize};
 use std::cell::LazyCell;
@@ -25,6 +27,9 @@ pub struct FollowStatus {
     /// If the setting is on, the sentence that says so with all exceptions, or why they do not.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unlisted_note: Option<String>,
+    /// The same sentence for the web UI, where a button replaces its command.
+    #[serde(skip)]
+    pub page_note: Option<Hint>,
     /// What the web UI needs to offer the setting. `None` without a hostname at Cloudflare.
     #[serde(skip)]
     pub switch: Option<FollowSwitch>,
@@ -42,15 +47,16 @@ pub struct FollowSwitch {
 impl FollowStatus {
     /// The status of a job with this effect.
     pub fn new(effect: FollowEffect, settings: Option<&Settings>, state: &SavedState) -> Self {
-        let unlisted_note = match effect {
+        let page_note = match effect {
             FollowEffect::Off => None,
-            FollowEffect::Blocked(obstacle) => Some(describe_obstacle(obstacle)),
+            FollowEffect::Blocked(obstacle) => Some(describe_obstacle(obstacle).into()),
             FollowEffect::Active => Some(describe_following(settings, state)),
         };
 
         Self {
             updates_unlisted: effect == FollowEffect::Active,
-            unlisted_note,
+            unlisted_note: page_note.as_ref().map(Hint::to_string),
+            page_note,
             switch: settings.and_then(FollowSwitch::new),
         }
     }
@@ -82,13 +88,12 @@ pub(crate) fn setting_text(
 ) -> Option<String> {
     match (settings.map(|settings| &settings.general.update_unlisted.origin), list) {
         (Some(Origin::Variable(name)), _) => Some(format!("{name}={value}")),
-        (Some(Origin::File { .. }), _) | (_, RecordListKind::File) => {
+        (Some(Origin::File { .. }), _) => Some(format!("update_unlisted = {value}")),
+        (_, RecordListKind::File) if !uses_variables() => {
             Some(format!("update_unlisted = {value}"))
         }
-        (_, RecordListKind::Variable(_) | RecordListKind::Arguments) => {
-            Some(format!("DYNFLARE_UPDATE_UNLISTED={value}"))
-        }
         (_, RecordListKind::ConfigurationTab) => None,
+        _ => Some(format!("DYNFLARE_UPDATE_UNLISTED={value}")),
     }
 }
 
@@ -114,20 +119,22 @@ pub fn reason(obstacle: FollowObstacle) -> &'static str {
 }
 
 /// What the user can do instead.
-pub fn remedy(obstacle: FollowObstacle) -> &'static str {
+pub fn remedy(obstacle: FollowObstacle) -> String {
     match obstacle {
         FollowObstacle::NoCloudflare => {
-            "list one hostname at Cloudflare, and each hostname at another provider"
+            "list one hostname at Cloudflare, and each hostname at another provider".to_owned()
         }
-        FollowObstacle::Paused => "resume one of them",
-        FollowObstacle::NoSavedState => "set `state_dir` to a directory that Dynflare can write",
+        FollowObstacle::Paused => "resume one of them".to_owned(),
+        FollowObstacle::NoSavedState => {
+            format!("set {} to a directory that Dynflare can write", setting_name("state_dir"))
+        }
         FollowObstacle::NoPublicAddress | FollowObstacle::Address(_) => {
-            "list each hostname instead"
+            "list each hostname instead".to_owned()
         }
     }
 }
 
-fn describe_following(settings: Option<&Settings>, state: &SavedState) -> String {
+fn describe_following(settings: Option<&Settings>, state: &SavedState) -> Hint {
     let unlisted = state.unlisted();
     let claimed = LazyCell::new(|| ClaimedNames::decided(settings, state));
 
@@ -147,18 +154,20 @@ fn describe_following(settings: Option<&Settings>, state: &SavedState) -> String
         }
     }
 
-    let mut sentence = ALL_FOLLOW.to_owned();
+    let mut sentence = Hint::from(ALL_FOLLOW);
     if !held_back.is_empty() {
         let names = join_some(&held_back.into_iter().collect_vec());
-        let advice = HeldBackNote::find(state, settings)
-            .map_or_else(|| "see `dynflare doctor`".to_owned(), |note| note.sentence());
-        sentence = format!(
-            "{sentence}, except {names}, and domains added since the last change; {advice}"
-        );
+        let exceptions =
+            format!("{ALL_FOLLOW}, except {names}, and domains added since the last change");
+        let advice = match HeldBackNote::find(state, settings) {
+            Some(note) => note.sentence(),
+            None => Hint::command("see `dynflare doctor`", HintAction::Diagnose),
+        };
+        sentence = Hint::from(exceptions).and(advice);
     }
     if let Some((rtype, doubt)) = blocked {
         let reason = reason(FollowObstacle::Address(doubt));
-        sentence = format!("{sentence}; their {rtype} records do not follow, because {reason}");
+        sentence = sentence.and(format!("their {rtype} records do not follow, because {reason}"));
     }
     sentence
 }

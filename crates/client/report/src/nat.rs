@@ -8,7 +8,7 @@ use dynflare_config::RecordSettings;
 use dynflare_core::address::{Family, Prefix};
 use dynflare_core::record::RecordType;
 use dynflare_core::saved_state::RecordListKind;
-use dynflare_messages::hint::Hint;
+use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::step::HintStep;
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -77,11 +77,20 @@ pub struct CgnatNote {
     pub message: String,
     /// What the user can do.
     pub hint: String,
+    /// The same hint with a link to the hostname's page.
+    #[serde(skip)]
+    pub page_hint: Hint,
 }
 
 impl CgnatNote {
     /// `None` unless the router's address is a shared one, and differs from the public one.
-    pub fn find(router: IpAddr, public: IpAddr, has_ipv6: bool) -> Option<Self> {
+    /// `record` is one of the listed A records, as an example.
+    pub fn find(
+        router: IpAddr,
+        public: IpAddr,
+        has_ipv6: bool,
+        record: Option<&RecordSettings>,
+    ) -> Option<Self> {
         let observation = NatObservation {
             family: Family::V4,
             router: Some(router),
@@ -96,8 +105,19 @@ impl CgnatNote {
         let message = format!(
             "visitors probably cannot connect over IPv4: your router has the CGNAT address {router}"
         );
-        let dismissal = "if visitors can connect, set `router_events = \"off\"` to end this note";
-        Some(Self { router, message, hint: format!("{}; {dismissal}", report.advice()?) })
+
+        // A command needs no example, because it takes any hostname.
+        let example = record.filter(|record| record.list() != RecordListKind::File);
+        let mut hint = report.advice_for(example)?;
+        if let Some(record) = record.filter(|_| has_ipv6) {
+            let page = HintAction::ShowHostname(format!("{}:{}", record.account, record.name()));
+            let advice = format!("{CGNAT_ADVICE}; you can also let a hostname publish only IPv6");
+            hint = hint.with_action(page).with_advice(advice);
+        }
+
+        let step = HintStep::Setting("router_events", "off".to_owned()).current_words();
+        let hint = hint.with_detail(format!("if visitors can connect, {step} to end this note"));
+        Some(Self { router, message, hint: hint.to_string(), page_hint: hint })
     }
 }
 

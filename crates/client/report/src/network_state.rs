@@ -4,11 +4,10 @@
 use crate::detection::{DetectionReport, LocalRoute, SourceOutcome, SourceReport};
 use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_core::saved_state::RecordListKind;
 use dynflare_messages::container;
 use dynflare_messages::explanation::Explanation;
 use dynflare_messages::hint::Hint;
-use dynflare_messages::step;
+use dynflare_messages::step::HintStep;
 use dynflare_net::connection::local_address::{for_both_families, is_in_local_network};
 use dynflare_net::resource::Resource;
 use dynflare_net::system::resolv_conf::search_domain_hint;
@@ -130,11 +129,8 @@ pub fn privacy_hint(report: &DetectionReport) -> Option<String> {
         return None;
     }
 
-    let has_file = !matches!(step::current_list(), RecordListKind::Variable(_));
-    let setting = if has_file { "privacy = \"open\"" } else { "DYNFLARE_PRIVACY=open" };
-    Some(format!(
-        "to ask public IP lookup services, which then learn your IP address, set `{setting}`"
-    ))
+    let step = HintStep::Setting("privacy", "open".to_owned()).current_words();
+    Some(format!("to ask public IP lookup services, which then learn your IP address, {step}"))
 }
 
 /// Says that the Internet connection is down. `None` unless the detection shows that.

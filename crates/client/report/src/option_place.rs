@@ -1,7 +1,7 @@
 //! Where the user sets an option of a hostname, for the hints that advise one.
 
 use dynflare_engine::event::RecordEvent;
-use dynflare_messages::step::HintStep;
+use dynflare_messages::step::{HintStep, setting_name};
 
 /// Where the user decides about the proxy of a hostname.
 #[derive(Clone, Copy)]
@@ -35,10 +35,19 @@ impl OptionPlace {
     }
 }
 
+/// How to let this record bypass the proxy.
+pub(crate) fn direct_step(event: &RecordEvent) -> String {
+    match OptionPlace::of(event) {
+        OptionPlace::Entry => HintStep::BypassProxy(event.key.name.to_string()).current_words(),
+        place => place.proxy_step(false),
+    }
+}
+
 /// How to turn on an option for the name of an app. The sites of a reverse proxy have no labels.
 pub(crate) fn option_step_for_app(key: &str) -> String {
     format!(
-        "write `?{key}=true` after the domain in `domains`, or give the app's container the \
-         labels `dynflare.name` and `dynflare.{key}=true`"
+        "write `?{key}=true` after the domain in {}, or give the app's container the \
+         labels `dynflare.name` and `dynflare.{key}=true`",
+        setting_name("discovery.domains")
     )
 }

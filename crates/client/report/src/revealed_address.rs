@@ -2,6 +2,7 @@
 //! would cut off everything but websites, so each hint names both choices.
 
 pub use crate::option_place::OptionPlace;
+use crate::option_place::direct_step;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::zone::{ProxyProtection, RevealedAddress};
 use dynflare_core::saved_state::RecordListKind;
@@ -16,7 +17,7 @@ const TUNNEL_NEEDS_NO_ADDRESS: &str =
 /// The error about a record that is not created, because it would reveal a hidden address or leave
 /// a proxied wildcard.
 pub fn explain_refusal(revealed: &RevealedAddress, place: OptionPlace) -> Explanation {
-    Explanation::new(refusal_cause(revealed), choices(revealed, place))
+    Explanation::new(refusal_cause(revealed), choices(revealed, place, &place.proxy_step(false)))
 }
 
 /// The warning about an app that returns without the proxy of its wildcard.
@@ -31,7 +32,10 @@ pub(crate) fn explain_lost_proxy(event: &RecordEvent) -> Option<Explanation> {
         "unlike {wildcard}, this hostname does not use Cloudflare's proxy, so its IP address \
          becomes public"
     );
-    Some(Explanation::new(cause, proxy_or_direct(OptionPlace::App)))
+    Some(Explanation::new(
+        cause,
+        proxy_or_direct(OptionPlace::App, &OptionPlace::App.proxy_step(false)),
+    ))
 }
 
 pub(crate) fn refusal_cause(revealed: &RevealedAddress) -> String {
@@ -55,11 +59,13 @@ pub(crate) fn refusal_cause(revealed: &RevealedAddress) -> String {
 /// The hint for a configured record, which can also be removed.
 pub(crate) fn refusal_hint(revealed: &RevealedAddress, event: &RecordEvent) -> String {
     let place = OptionPlace::of(event);
+    let direct = direct_step(event);
+
     if let (ProxyProtection::Tunnel, OptionPlace::Entry) = (revealed.protection, place) {
         let removal = stop_updating_tunnel(&event.key.name, &event.list());
-        return format!("{removal}; {}", direct_on_purpose(place));
+        return format!("{removal}; {}", direct_on_purpose(&direct));
     }
-    choices(revealed, place)
+    choices(revealed, place, &direct)
 }
 
 pub(crate) fn stop_updating_tunnel(name: &DomainName, list: &RecordListKind) -> String {
@@ -67,12 +73,13 @@ pub(crate) fn stop_updating_tunnel(name: &DomainName, list: &RecordListKind) -> 
     format!("{TUNNEL_NEEDS_NO_ADDRESS}; to stop updating it, {step}")
 }
 
-fn choices(revealed: &RevealedAddress, place: OptionPlace) -> String {
+/// `direct` is the step that lets the hostname bypass the proxy.
+fn choices(revealed: &RevealedAddress, place: OptionPlace, direct: &str) -> String {
     if revealed.has_local_address {
         return format!(
             "the proxy does not work with this hostname's LAN address; to keep the public address \
-             hidden, only publish the LAN address, usually with the type A; to publish both, {}",
-            place.proxy_step(false)
+             hidden, only publish the LAN address, usually with the type A; to publish both, \
+             {direct}"
         );
     }
 
@@ -83,22 +90,21 @@ fn choices(revealed: &RevealedAddress, place: OptionPlace) -> String {
         }
         // `proxied=true` would take the site out of the tunnel, too.
         (ProxyProtection::Tunnel, OptionPlace::Entry) => {
-            format!("{TUNNEL_NEEDS_NO_ADDRESS}; {}", direct_on_purpose(place))
+            format!("{TUNNEL_NEEDS_NO_ADDRESS}; {}", direct_on_purpose(direct))
         }
-        _ => proxy_or_direct(place),
+        _ => proxy_or_direct(place, direct),
     }
 }
 
-fn proxy_or_direct(place: OptionPlace) -> String {
+fn proxy_or_direct(place: OptionPlace, direct: &str) -> String {
     format!(
         "if the hostname is a website, {}; {}",
         place.proxy_step(true),
-        direct_on_purpose(place)
+        direct_on_purpose(direct)
     )
 }
 
 /// The way out for a hostname that is no website.
-fn direct_on_purpose(place: OptionPlace) -> String {
-    let step = place.proxy_step(false);
+fn direct_on_purpose(step: &str) -> String {
     format!("if it is direct on purpose, such as for a VPN, SSH or games, {step}")
 }

@@ -18,7 +18,7 @@ use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::Explanation;
 use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::Problem;
-use dynflare_messages::step::HintStep;
+use dynflare_messages::step::{HintStep, setting_name};
 use itertools::Itertools;
 
 /// The error or the warning about what DNS shows instead of the values of a record.
@@ -172,8 +172,9 @@ fn options_hint(event: &RecordEvent, wanted: &RecordAttributes) -> Hint {
         let hint = format!(
             "change {} at the provider, because Dynflare only updates the address of an adopted \
              record; if the difference is intended, give the hostname its own options with labels \
-             or in `domains`",
-            join_and(&keys)
+             or in {}",
+            join_and(&keys),
+            setting_name("discovery.domains")
         );
         return hint.into();
     }

@@ -11,6 +11,7 @@ use dynflare_engine::event::RecordEvent;
 use dynflare_messages::clean::Cleaner;
 pub use dynflare_messages::duration::{format_rounded_duration, format_wait};
 use dynflare_messages::shell::without_commands;
+use dynflare_messages::step::listing_step;
 pub use dynflare_net::text::quantity::pluralize;
 use dynflare_net::text::suggest;
 use dynflare_provider::alias_hint;
@@ -145,15 +146,17 @@ fn attribute_list(attributes: &RecordAttributes, cleaner: &Cleaner) -> String {
 }
 
 /// What to do about the record of a stopped app that Dynflare does not delete.
-pub const STRANDED_HINT: &str =
-    "if the hostname or an alias of it is still in use, add the hostname to `records`";
+pub fn stranded_hint(hostname: &str) -> String {
+    format!("if the hostname or an alias of it is still in use, {}", listing_step(hostname))
+}
 
 /// Like [`note`], but does not advise deleting the record of an ended app, which aliases may need.
 pub fn record_note(event: &RecordEvent, plan_note: &PlanNote, cleaner: &Cleaner) -> Option<String> {
     match plan_note {
         PlanNote::NotCreated(observed) if event.entry.has_ended => Some(format!(
-            "{} is no longer updated, because its app has stopped; {STRANDED_HINT}",
-            cleaner.excerpt(&observed.content)
+            "{} is no longer updated, because its app has stopped; {}",
+            cleaner.excerpt(&observed.content),
+            stranded_hint(event.key.name.as_str())
         )),
         _ => note(plan_note, cleaner),
     }

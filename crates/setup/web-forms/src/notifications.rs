@@ -10,12 +10,14 @@ use dynflare_edit::draft::ConfigDraft;
 use dynflare_edit::draft::variables::NOTIFY_STEP;
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_edit::{EditError, notifications};
+use dynflare_messages::clean::Cleaner;
 use dynflare_messages::problem::Problem;
 use dynflare_net::http_server::ServerResponse;
 use dynflare_net::resource::Resource;
 use dynflare_notification_services::kinds::ChannelPurpose;
 use dynflare_notification_services::settings::NewsKind;
 use dynflare_notification_services::settings::{ChannelFieldValue, NotificationSettings};
+use dynflare_report::status::DaemonProblem;
 use dynflare_report::words::{capitalize, join_and};
 use dynflare_web_pages::page::{PageRoute, prose, text};
 use itertools::Itertools as _;
@@ -61,7 +63,7 @@ pub(super) fn render(
                     p.quiet { (prose(&capitalize(advice.steps()))) }
                 }
                 @if let Some(warning) = warnings.get(name.as_str()) {
-                    (page.problems(&[warning.to_problem(&cleaner)]))
+                    (page.problems(&[describe_loss(warning, &cleaner)]))
                 }
                 (page.form(&html! { div.buttons {
                     button.secondary name="test" value=(name) { "Send a test message" }
@@ -87,6 +89,12 @@ pub(super) fn render(
         }
     };
     Ok(page.respond_with_boxes("Notifications", problems, &content))
+}
+
+/// The button for a test message follows, so the hint needs no command.
+fn describe_loss(warning: &DaemonProblem, cleaner: &Cleaner) -> Problem {
+    let advice = warning.page_hint.as_ref().map(|hint| cleaner.clean(hint.advice()));
+    warning.to_problem(cleaner).with_optional_hint(advice)
 }
 
 fn check_can_add(draft: &ConfigDraft) -> Result<(), EditError> {

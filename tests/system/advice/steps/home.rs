@@ -1,10 +1,11 @@
 //! An installation for each kind of reader, with Cloudflare and Duck DNS at their real names.
 
+use crate::advice::assert_no_file_syntax;
 use crate::support::lab::TOKEN;
 use crate::support::program::dynflare;
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
 use dynflare_testkit::folder::Folder;
-use dynflare_testkit::harness::{TestCommand, TestOutput, wait_until_blocking};
+use dynflare_testkit::harness::{TestCommand, TestOutput, TestProcess, wait_until_blocking};
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use dynflare_testkit::lab::{LabHost, LabTopology, NetworkLab};
 use dynflare_testkit::signal::Signal;
@@ -43,7 +44,11 @@ pub(super) struct Home {
 impl Home {
     /// A machine with only IPv4, and the hostname `home`, which has no record yet.
     pub(super) fn new(reader: Reader) -> Option<Self> {
-        let lab = NetworkLab::new(LabTopology::Plain)?;
+        Self::with_topology(reader, LabTopology::Plain)
+    }
+
+    pub(super) fn with_topology(reader: Reader, topology: LabTopology) -> Option<Self> {
+        let lab = NetworkLab::new(topology)?;
         lab.hosts(LabHost::HOME, &[CLOUDFLARE, DUCKDNS]);
 
         let cloudflare = FakeCloudflare::new();
@@ -172,13 +177,21 @@ impl Home {
     }
 
     pub(super) fn run(&self, line: &str) -> TestOutput {
-        self.lab.run(LabHost::HOME, self.command(line))
+        let output = self.lab.run(LabHost::HOME, self.command(line));
+        if self.reader != Reader::Terminal && !line.starts_with("import") {
+            assert_no_file_syntax(&output.text());
+        }
+        output
+    }
+
+    pub(super) fn spawn_daemon(&self) -> TestProcess {
+        self.lab.spawn(LabHost::HOME, self.command("run"))
     }
 
     /// Starts the daemon, which must still run after its first check. Returns its log and its
     /// status.
     pub(super) fn start_daemon(&self) -> String {
-        let mut daemon = self.lab.spawn(LabHost::HOME, self.command("run"));
+        let mut daemon = self.spawn_daemon();
         wait_until_blocking("the daemon has checked the records", || {
             assert!(daemon.is_running(), "{:?}: {}", self.variables, daemon.log());
             let status = serde_json::from_str::<Value>(&self.run("status --json").stdout);

@@ -16,7 +16,27 @@ const ACTIONS: &[(&str, Action)] = &[
         assert_eq!(home.reader, Reader::Terminal, "no command changes a variable");
         home.run(&format!("{} --yes", &words[1])).exits(0);
     }),
-    (r"set `([A-Z0-9_]+=[^`]+)`", |home, words| home.set(&words[1])),
+    (r"set `(ZONE=[^`]+)`, and delete SUBDOMAIN", |home, words| {
+        home.set(&words[1]);
+        home.variables.remove("SUBDOMAIN");
+    }),
+    (r"set `([A-Z0-9_]+=[^`]+)`(?: and `([A-Z0-9_]+=[^`]+)`)?", |home, words| {
+        for variable in words.iter().skip(1).flatten() {
+            home.set(variable.as_str());
+        }
+    }),
+    (r"rename ([A-Z_]+) to ([A-Z_]+)", |home, words| {
+        let value = home.variables.remove(&words[1]).expect("the user has this variable");
+        home.variables.insert(words[2].to_owned(), value);
+    }),
+    (r"write `file:` before the path", |home, _| {
+        let token = home.variables.get_mut("CLOUDFLARE_API_TOKEN").expect("a variable");
+        token.insert_str(0, "file:");
+    }),
+    (r"write the zone \S+ in the record, such as `([^`]+)`", |home, words| {
+        assert_matches!(home.reader, Reader::Terminal | Reader::Records);
+        home.set_hostnames(&[&words[1]]);
+    }),
     (r"(?:use `--allow [^`]+`, or )?set `([a-z_]+ = [^`]+)`", |home, words| {
         home.edit_config(|text| format!("{}\n{text}", &words[1]));
     }),

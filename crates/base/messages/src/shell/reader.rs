@@ -27,6 +27,9 @@ pub struct CommandReader {
     /// Where they list their hostnames.
     #[serde(default)]
     pub hostnames: RecordListKind,
+    /// Whether they have a container without a file of their own, and so only change its variables.
+    #[serde(default)]
+    pub only_has_variables: bool,
 }
 
 /// An option that selects the files of a command.
@@ -230,6 +233,7 @@ mod tests {
                 config: option("/c"),
                 state_dir: option("/s"),
                 hostnames: RecordListKind::File,
+                only_has_variables: false,
             };
             check(&reader, written, expected);
         }

@@ -78,6 +78,18 @@ impl ReplacedClient {
             HintStep::SetTypesOfEach(_, types) => Some(self.types(&"each hostname".into(), types)),
             HintStep::WriteTypes(_, types) => Some(self.types(&"the hostname".into(), types)),
             HintStep::ChooseProxy(is_on) => Some(format!("set `PROXIED={is_on}`")),
+            // With `PROXIED=false`, each later website would lose the proxy, too.
+            HintStep::BypassProxy(name) if self == Self::Favonia => Some(format!(
+                "set `PROXIED=!is({name})` (in quotes in YAML), and list your other direct \
+                 hostnames in the parentheses, with commas"
+            )),
+            HintStep::BypassProxy(_) => Some(self.words(&HintStep::ChooseProxy(false), list)),
+            // Only oznu's variables have a zone. With the old `SUBDOMAIN`, the new zone would give
+            // another hostname.
+            HintStep::WriteZone { zone, name, .. } => Some(match name.as_str() {
+                "@" => format!("set `ZONE={zone}`, and delete SUBDOMAIN"),
+                _ => format!("set `ZONE={zone}` and `SUBDOMAIN={name}`"),
+            }),
             HintStep::KeepOtherType(hostname, staying) => Some(match hostname.omitted_type() {
                 Some(_) => "ignore this note".to_owned(),
                 None => self.types(hostname, staying.as_str()),

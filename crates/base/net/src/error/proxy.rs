@@ -64,8 +64,8 @@ impl ProxyError {
                  without a login"
             }
             Self::NotAllowed { .. } => {
-                "allow this connection on the proxy, or set `proxy = \"none\"` to connect without \
-                 it"
+                "allow this connection on the proxy, or set `proxy = \"none\"` \
+                 (DYNFLARE_PROXY=none) to connect without it"
             }
             Self::Failed { .. } => {
                 "check the Internet connection and the name servers of the proxy"

@@ -338,20 +338,31 @@ fn choose_credential(
 /// Returns the token, unless it is a global API key, which the API does not accept as a token.
 fn check_token(token: Part, account: &mut AccountReader<'_, '_>) -> Result<Secret, Diagnostic> {
     let text = token.secret.expose();
+    let is_switched = account.reader.layers.replaced_client.is_some();
+
     if is_global_key(text) {
-        let message = "this is the global API key, not an API token";
-        return Err(token.error(message).with_hint(
-            "create a token with Zone.DNS:Edit (https://dash.cloudflare.com/profile/api-tokens), \
-             or set CLOUDFLARE_EMAIL and CLOUDFLARE_API_KEY",
-        ));
+        let mut hint = "create a token with Zone.DNS:Edit \
+                        (https://dash.cloudflare.com/profile/api-tokens)"
+            .to_owned();
+        // These variables would not replace the one of the old client.
+        if !is_switched {
+            hint.push_str(", or set CLOUDFLARE_EMAIL and CLOUDFLARE_API_KEY");
+        }
+        return Err(token.error("this is the global API key, not an API token").with_hint(hint));
     }
     if !text.is_ascii() {
         let error = token.error("the token contains characters that are not ASCII");
         return Err(error.with_optional_hint(pasted::lookalike_hint(text)));
     }
     if text.starts_with('/') || text.starts_with("./") {
-        let message = "this is a path, not a token";
-        return Err(token.error(message).with_hint("write `file:` before the path"));
+        // The variable of a replaced client is the token itself, even if it starts with `file:`.
+        let hint = match token.reference.target() {
+            Some(("env", variable)) if is_switched => {
+                format!("rename {variable} to {variable}_FILE")
+            }
+            _ => "write `file:` before the path".to_owned(),
+        };
+        return Err(token.error("this is a path, not a token").with_hint(hint));
     }
 
     // An error would also stop the other accounts.

@@ -7,6 +7,7 @@ use crate::settings::Settings;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::notation::split_options;
 use dynflare_core::saved_state::SavedState;
+use dynflare_messages::step::listing_step;
 use dynflare_provider::registry::QueryForwarding;
 use itertools::Itertools as _;
 
@@ -36,10 +37,11 @@ impl Settings {
                 if entry.lacks_local_record(name, records)
                     && !discovery.is_excluded_at(account, name)
                 {
+                    let missing = with_options(&entry.notation(name), entry.written_options());
                     notes.push(format!(
                         "{name} gets no record at `{account}`, because discovery skips the \
-                         hostnames in `records`; to give it one, add `{}` to `records`",
-                        with_options(&entry.notation(name), entry.written_options())
+                         hostnames in `records`; to give it one, {}",
+                        listing_step(&missing)
                     ));
                 }
             }

@@ -53,6 +53,18 @@ pub fn record_list(environment: &Environment, arguments: &ConfigArguments) -> Re
     RecordListKind::File
 }
 
+/// Whether the user of this container has mounted no configuration file. The image has no editor
+/// for the one that the web UI saves in the volume.
+pub fn only_has_variables(environment: &Environment, arguments: &ConfigArguments) -> bool {
+    if container::current().is_none() || container::is_home_assistant() {
+        return false;
+    }
+
+    let Some(file) = find(arguments.file(), environment) else { return true };
+    let volume = environment.setting("DYNFLARE_STATE_DIR");
+    file.location.is_none() && volume.is_some_and(|volume| file.path.starts_with(volume))
+}
+
 /// Adds these variables as the lowest layer.
 pub(super) fn add(variables: ClientVariables, layers: &mut Layers) {
     layers.replaced_client = Some(variables.client);

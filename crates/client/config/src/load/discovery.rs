@@ -59,18 +59,20 @@ impl ConfigReader<'_> {
             && !PLATFORM_KEYS.into_iter().any(is_platform_invalid)
         {
             let message = "`[discovery]` does not say where to look for apps";
-            self.add(
-                table
-                    .error(message, "add `docker = true`, or the URL of another platform")
-                    .depending_on_run(),
-            );
+            let hint = if table.location.is_variable() {
+                "set `DYNFLARE_DISCOVERY_DOCKER=true`, or the variable of another platform"
+            } else {
+                "add `docker = true`, or the URL of another platform"
+            };
+            self.add(table.error(message, hint).depending_on_run());
         } else if domains.is_empty() && errors.is_empty() {
             let message = "`[discovery]` has no `domains`, so no app can get a record";
-            self.add(
-                table
-                    .error(message, "add your own domain, such as `domains = [\"example.org\"]`")
-                    .depending_on_run(),
-            );
+            let hint = if table.location.is_variable() {
+                "set DYNFLARE_DISCOVERY_DOMAINS to your own domain, such as example.org"
+            } else {
+                "add your own domain, such as `domains = [\"example.org\"]`"
+            };
+            self.add(table.error(message, hint).depending_on_run());
         }
         self.add_all(errors);
 

@@ -7,6 +7,7 @@ use crate::values::diagnostic::Diagnostic;
 use dynflare_core::address::Family;
 use dynflare_core::desired::record_policy::FamilyRequirement;
 use dynflare_core::quorum::{QuorumRules, VotingRight};
+use dynflare_messages::step::{HintStep, setting_name, uses_variables};
 use dynflare_net::text::quantity::pluralize;
 use dynflare_source::Source;
 use std::collections::BTreeSet;
@@ -92,15 +93,23 @@ fn operator_count(operators: usize) -> String {
 
 /// The hint for a pool with too few operators.
 fn pool_hint(operators: usize, allowed: Option<&AllowedOperators>) -> String {
+    let step = |key| HintStep::Setting(key, operators.to_string()).current_words();
+
     match operators {
         1.. if allowed.is_some() => {
-            "`privacy` excludes the public IP lookup services; set it to `open`, or remove `panel` \
-             and `quorum`"
-                .to_owned()
+            let [privacy, panel, quorum] = ["privacy", "panel", "quorum"].map(setting_name);
+            format!(
+                "{privacy} excludes the public IP lookup services; set it to `open`, or remove \
+                 {panel} and {quorum}"
+            )
         }
+        // Only a file can say that a source is trusted.
+        0 if uses_variables() => "add IP lookup services; `dynflare sources` lists them".to_owned(),
         0 => "add sources with `trust = \"vote\"`".to_owned(),
-        1 => "add sources that someone else runs, or set `quorum = 1` to trust a single one"
-            .to_owned(),
-        _ => format!("add sources that someone else runs, or set `panel = {operators}`"),
+        1 => format!(
+            "add sources that someone else runs, or {} to trust a single one",
+            step("quorum")
+        ),
+        _ => format!("add sources that someone else runs, or {}", step("panel")),
     }
 }

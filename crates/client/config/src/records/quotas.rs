@@ -11,6 +11,7 @@ use crate::records::record::RecordSettings;
 use crate::values::diagnostic::Diagnostic;
 use dynflare_core::address::Family;
 use dynflare_messages::problem::Problem;
+use dynflare_messages::step::HintStep;
 use dynflare_provider::RequestQuota;
 use dynflare_provider::rest::{self, RequestEstimate};
 use std::collections::BTreeMap;
@@ -117,7 +118,7 @@ impl QuotaUsage {
                 )
             }
             Some(1) => service.to_owned(),
-            Some(hours) => format!("{service}, and set `audit_interval = \"{hours}h\"`"),
+            Some(hours) => format!("{service}, and {}", audit_step(hours)),
             None => format!("{FEWER_HOSTNAMES}; then {service}"),
         };
         Some(Problem::warning(message).with_hint(hint))
@@ -129,9 +130,13 @@ impl QuotaUsage {
         let message =
             self.describe_excess("running Dynflare as a service", self.daemon_requests(audits))?;
         let hint = match self.shortest_audit_hours() {
-            Some(hours) => format!("set `audit_interval = \"{hours}h\"`"),
+            Some(hours) => audit_step(hours),
             None => FEWER_HOSTNAMES.to_owned(),
         };
         Some(Diagnostic::new_note(message, None).with_hint(hint))
     }
+}
+
+fn audit_step(hours: usize) -> String {
+    HintStep::Setting("audit_interval", format!("{hours}h")).current_words()
 }

@@ -60,7 +60,7 @@ fn keep_undeletable_records(records: &mut [RecordSettings], reader: &mut ConfigR
                  address",
                 record.account
             );
-            let hint = format!("set `{option} = \"keep\"` for the records of this account");
+            let hint = format!("{} for the records of this account", keep_step(option, record));
             reader.add_note(message, &record.location, hint);
         }
     }
@@ -89,6 +89,15 @@ fn deleting_option(record: &RecordSettings) -> Option<&'static str> {
     }
 }
 
+/// Only the file can have a record as a table.
+fn keep_step(option: &str, record: &RecordSettings) -> String {
+    if record.location.file().is_some() {
+        format!("set `{option} = \"keep\"`")
+    } else {
+        format!("use the option `{option}=keep`")
+    }
+}
+
 /// Reports contradictory settings: records are to be deleted, but deletions are not possible, not
 /// allowed, or would undo the work of another replica.
 pub(crate) fn check_cleanup_policies(
@@ -103,7 +112,7 @@ pub(crate) fn check_cleanup_policies(
         {
             let message =
                 format!("`{option}`: {} does not support deleting records", record.account);
-            let hint = format!("set `{option} = \"keep\"` for this record");
+            let hint = format!("{} for this record", keep_step(option, record));
             reader.add_error(message, &record.location, hint);
         }
     }

@@ -13,7 +13,7 @@ use crate::values::origin::ConfigLocation;
 use crate::values::value::LocatedValue;
 use dynflare_core::address::Family;
 use dynflare_core::quorum::{QuorumRules, VotingRight};
-use dynflare_messages::step::setting_name;
+use dynflare_messages::step::{setting_name, uses_variables};
 use dynflare_net::text::suggest;
 use dynflare_provider::cloudflare;
 use dynflare_source::Source;
@@ -68,11 +68,14 @@ impl AllowedOperators {
                      provider-only",
                     source.id, source.operator
                 );
-                let hint = format!(
-                    "remove it, or change {} to `open`; if you run it yourself, set `operator = \
-                     \"self\"` in its table",
-                    setting_name("privacy")
-                );
+                let mut hint =
+                    format!("remove it, or change {} to `open`", setting_name("privacy"));
+                // Only a file has tables.
+                if !uses_variables() {
+                    hint.push_str(
+                        "; if you run it yourself, set `operator = \"self\"` in its table",
+                    );
+                }
                 reader.add(item.error(message).with_hint(hint).depending_on_run());
             }
         }

@@ -111,7 +111,8 @@ fn a_webhook_without_tls_must_be_local_unless_the_user_allows_it() {
     assert_eq!(
         mistake(other_type),
         "the account `mine` at external-dns webhook: `url` would send requests to 192.0.2.1 \
-         without encryption; use https://, or set `plain_http = \"yes\"`"
+         without encryption; use https://, or set `plain_http = \"yes\"` \
+         (WEBHOOK_PLAIN_HTTP=yes)"
     );
     for valid in [
         "",

@@ -9,7 +9,7 @@ use dynflare_messages::clean::Cleaner;
 use dynflare_messages::duration::format_wait;
 use dynflare_messages::problem::Problem;
 use dynflare_messages::shell::without_commands;
-use dynflare_report::words::{STRANDED_HINT, join_and, join_some};
+use dynflare_report::words::{join_and, join_some, stranded_hint};
 use itertools::Itertools as _;
 
 /// Cleans a message that repeats labels. The output would otherwise complete a command in a label
@@ -44,15 +44,16 @@ pub(super) fn stop_note(
     }
 
     let wait = format_wait(state.apps.grace_period(name, discovery.grace));
+    let hint = stranded_hint(name.as_str());
     let end = match (deleted.is_empty(), kept.is_empty()) {
         (true, true) => return None,
         (true, false) => {
-            format!("its record stays at the provider, but is no longer updated; {STRANDED_HINT}")
+            format!("its record stays at the provider, but is no longer updated; {hint}")
         }
         (false, true) => format!("its record is deleted in {wait} unless the app comes back"),
         (false, false) => format!(
             "unless the app comes back, Dynflare deletes {} in {wait}, and stops updating {}; \
-             {STRANDED_HINT}",
+             {hint}",
             join_and(&deleted),
             join_and(&kept)
         ),

@@ -3,6 +3,7 @@
 use dynflare_config::{Installation, InstallationKind, PlatformSettings};
 use dynflare_core::failure::problem::ProblemKey;
 use dynflare_messages::shell::without_commands;
+use dynflare_messages::step::{setting_name, uses_variables};
 use dynflare_net::resource::Resource;
 use dynflare_report::status::DaemonProblem;
 use std::path::Path;
@@ -20,6 +21,10 @@ pub(crate) fn silent_platform(platform: &PlatformSettings, reason: &str) -> Daem
         let name = id.split(' ').next().unwrap_or_default();
         let hint = match platform.resources().first() {
             Some(Resource::Socket(path)) => socket_hint(path),
+            _ if uses_variables() => format!(
+                "check that {name} is running, and that {} is correct",
+                setting_name(&format!("discovery.{name}"))
+            ),
             _ => format!(
                 "check that {name} is running, and that its address in `[discovery]` is correct"
             ),

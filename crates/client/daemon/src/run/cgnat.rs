@@ -10,6 +10,7 @@ use crate::nat_facts::{
 };
 use crate::run::{BackgroundOutcome, Daemon};
 use crate::trigger::RouterEventMode;
+use dynflare_config::RecordSettings;
 use dynflare_core::address::Family;
 use dynflare_core::record::RecordType;
 use dynflare_core::scheduler::DetectionPath;
@@ -20,6 +21,11 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 const DEFAULT_IPV4: DetectionPath = DetectionPath { family: Family::V4, uplink: None };
+
+/// Whether the note can show with this record how to publish only IPv6.
+fn is_example(record: &RecordSettings) -> bool {
+    record.key().rtype == RecordType::A && record.source.is_none() && record.app.is_none()
+}
 
 impl Daemon {
     /// Asks the router if a check has found an IPv4 address that it was not asked about. Call this
@@ -42,9 +48,13 @@ impl Daemon {
 
         self.cgnat_question = Some(public);
         let answer = ask_for_shared_address(&self.settings, self.setup.network().clone());
+        let example = self.settings.records.iter().find(|record| is_example(record)).cloned();
         self.background.spawn(async move {
             let note = match answer.await {
-                Some(router) => CgnatNote::find(router, public, has_public_ipv6_interface().await),
+                Some(router) => {
+                    let has_ipv6 = has_public_ipv6_interface().await;
+                    CgnatNote::find(router, public, has_ipv6, example.as_ref())
+                }
                 None => None,
             };
             BackgroundOutcome::RouterAnswered { public, note }

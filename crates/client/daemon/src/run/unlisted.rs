@@ -47,7 +47,7 @@ impl Daemon {
                 self.log_notice(text);
             }
             UnlistedEvent::Following(FollowNews::HeldBack(note)) => {
-                self.log_notice(note.sentence());
+                self.log_notice(note.sentence().to_string());
                 self.publish_events(&note.warnings(self.clock.now().wall));
             }
             UnlistedEvent::FollowingEnded => {

@@ -99,7 +99,8 @@ pub(super) async fn request_starttls(
         let fault = Fault::invalid(format!("{server} does not offer STARTTLS"));
         return Err(fault.with_hint(
             "set `security = \"tls\"` for port 465, or `security = \"none\"` to send without \
-             encryption",
+             encryption; in a URL, write `smtp://` with the port 465, or `mailto://` with \
+             `mode=insecure`",
         ));
     }
     tcp.write_all(b"STARTTLS\r\n").await.map_err(connection_error)?;

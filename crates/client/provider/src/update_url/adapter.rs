@@ -34,9 +34,10 @@ use std::time::{Duration, SystemTime};
 const GROUP_NAMES: [&str; 2] = ["all.ddnskey.com", "all.dnsomatic.com"];
 
 const ONE_ADDRESS_HINT: &str = "if this server accepts only one IP address per request, set \
-                                `per_call = \"one-family\"` for this account; if it has a separate \
-                                parameter for IPv6 addresses, set `ipv6_parameter` to its name, \
-                                such as \"myipv6\"";
+                                `per_call = \"one-family\"` for this account \
+                                (DYNDNS2_PER_CALL=one-family); if it has a separate parameter for \
+                                IPv6 addresses, set `ipv6_parameter` (DYNDNS2_IPV6_PARAMETER) to \
+                                its name, such as \"myipv6\"";
 
 const HTTP_SERVER_HINT: &str = "write the port for HTTPS in `server`; to send the credentials \
                                 unencrypted, set `base_url` to http://SERVER:PORT";

@@ -11,6 +11,7 @@ use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RrSetKey};
 use dynflare_core::saved_state::SavedState;
+use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::Problem;
 use dynflare_messages::record::RecordIdentity;
 use itertools::Itertools as _;
@@ -64,8 +65,8 @@ impl HeldBackNote {
     }
 
     /// The same in one line, for the log and the status.
-    pub fn sentence(&self) -> String {
-        format!("{}; {}", self.note.message, self.note.hint)
+    pub fn sentence(&self) -> Hint {
+        Hint::from(self.note.message.as_str()).and(self.note.hint.clone())
     }
 
     /// One warning for each of the first hostnames. They have the same cause and hint, so people

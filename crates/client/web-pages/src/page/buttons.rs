@@ -80,6 +80,10 @@ impl PageButton {
             HintAction::ShowAnswers => {
                 Self::new("Show the IP lookups", PageRoute::Diagnosis, Request::Link)
             }
+            HintAction::ShowHostname(selector) => {
+                let label = format!("Settings of {}", selector.rsplit(':').next()?);
+                Self::new(label, PageRoute::Name, Request::Query("name", selector))
+            }
             HintAction::ShowNotifications => {
                 Self::new("Show the notification targets", PageRoute::Notifications, Request::Link)
             }

@@ -1,6 +1,7 @@
 //! Says whether the hostnames that the configuration does not list follow the address, and leads to
 //! the page that changes this. A viewer who cannot use that page reads what to set instead.
 
+use crate::page::buttons::PageButton;
 use crate::page::{PageContent, PageRoute, prose};
 use dynflare_report::follow_status::FollowSwitch;
 use dynflare_report::words::capitalize;
@@ -12,9 +13,18 @@ const NONE_FOLLOW: &str = "unlisted hostnames at Cloudflare do not follow your I
 pub(super) fn render_follow_line(page: PageContent<'_>) -> Html {
     let following = &page.status.following;
     let switch = following.switch.as_ref();
-    let Some(sentence) = following.sentence().or(switch.map(|_| NONE_FOLLOW)) else {
+    let Some(mut sentence) = following.sentence().or(switch.map(|_| NONE_FOLLOW)) else {
         return html! {};
     };
+
+    let mut buttons = html! {};
+    if let Some(note) = &following.page_note
+        && let Some(button) = note.action().and_then(PageButton::of)
+        && page.frame.offers(&button)
+    {
+        sentence = note.advice();
+        buttons = page.frame.secondary_buttons(&[button]);
+    }
 
     html! {
         p.remark #unlisted {
@@ -33,6 +43,7 @@ pub(super) fn render_follow_line(page: PageContent<'_>) -> Html {
                 }
             }
         }
+        (buttons)
     }
 }
 

@@ -103,7 +103,10 @@ pub(super) fn render_overview(
                         p { a href="#left-behind" { (note.summary()) } }
                     }
                     @if let Some(note) = &page.status.cgnat {
-                        div #cgnat { (paragraph(&note.message)) (paragraph(&note.hint)) }
+                        div #cgnat {
+                            (paragraph(&note.message))
+                            (page.frame.optional_advice(&note.page_hint))
+                        }
                     }
                     @if state == OverallStatus::AddressGone {
                         p.quiet {

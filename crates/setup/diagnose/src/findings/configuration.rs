@@ -6,6 +6,7 @@ use dynflare_config::{Diagnostic, Origin, Settings};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::shell::quote;
+use dynflare_messages::step::setting_name;
 use dynflare_provider::update_url::unencrypted_warning;
 use dynflare_provider::{AccountSettings, ProviderAccount};
 use dynflare_report::words::{group, pluralize};
@@ -59,8 +60,11 @@ pub fn judge(settings: &Settings, notices: &[Diagnostic], cleaner: &Cleaner) -> 
     }
 
     if let Some(note) = settings.open_routes_note() {
-        let hint = "to require the login, set `listen` to just a port, such as `:9153`; every \
-                    device in your own network can then connect";
+        let hint = format!(
+            "to require the login, set {} to just a port, such as `:9153`; every device in your \
+             own network can then connect",
+            setting_name("listen")
+        );
         findings.push(Finding::note(Configuration, note).hint(hint));
     }
 

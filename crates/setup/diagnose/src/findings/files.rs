@@ -6,6 +6,7 @@ use crate::findings::FindingSubject::Files;
 use dynflare_config::Diagnostic;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::shell::chmod_command;
+use dynflare_messages::step::setting_name;
 use std::path::{Path, PathBuf};
 
 /// The findings about the configuration files, each with its permissions if the system has any, and
@@ -64,9 +65,10 @@ pub fn judge_state_dir(path: &Path, exists: Result<bool, String>, cleaner: &Clea
             Files,
             format!("cannot write to the state directory {path}: {}", cleaner.clean(&reason)),
         )
-        .hint(
-            "make it a directory that the user who runs Dynflare can write to, or set `state_dir`",
-        ),
+        .hint(format!(
+            "make it a directory that the user who runs Dynflare can write to, or set {}",
+            setting_name("state_dir")
+        )),
     }
 }
 

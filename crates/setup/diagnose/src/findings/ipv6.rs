@@ -2,6 +2,7 @@
 
 use crate::findings::Finding;
 use crate::findings::FindingSubject::Ipv6;
+use dynflare_messages::step::{HintStep, uses_variables};
 use dynflare_report::detection::{DetectionReport, TemporaryAddress};
 use dynflare_report::words::join_and;
 use dynflare_source::interface::selection::{AddressSelection, UnselectedReason};
@@ -89,6 +90,14 @@ fn judge_detected_address(selection: &AddressSelection, detected: IpAddr) -> Fin
     };
 
     finding.hint(match chosen {
+        Some(_) if uses_variables() => {
+            let entry = format!("ACCOUNT:auto:AAAA:HOSTNAME?source=interface:{link}");
+            format!(
+                "to publish the stable address, {}; the hostname's present entry must then only \
+                 have the type A",
+                HintStep::Add(vec![entry]).current_words()
+            )
+        }
         Some(_) => format!(
             "to publish the stable address, use the interface as the source: `spec = \
              \"interface:{link}\"` with `quorum = 1` (see the IPv6 guide)"

@@ -5,6 +5,7 @@ use dynflare_core::desired::record_policy::FamilyRequirement;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::problem::ProblemLevel;
+use dynflare_messages::step::setting_name;
 use dynflare_report::cause::{detection_hint, no_address, why_not_agreed};
 use dynflare_report::detection::DetectionReport;
 use dynflare_report::network_state::{
@@ -86,7 +87,8 @@ fn judge_redundancy(report: &DetectionReport, agreeing: usize) -> Finding {
     let quorum = report.verdict().quorum;
     if quorum == 1 && report.verdict().panel == 1 {
         let step = privacy_hint(report).unwrap_or_else(|| {
-            "add IP lookup services to the setting `pool`, and increase `panel`".to_owned()
+            let [pool, panel] = ["pool", "panel"].map(setting_name);
+            format!("add IP lookup services to the setting {pool}, and increase {panel}")
         });
         return finding(report, ProblemLevel::Note, "your IP address comes from a single source")
             .hint(format!("no action needed if you trust it; otherwise, {step}"));
@@ -99,8 +101,10 @@ fn judge_redundancy(report: &DetectionReport, agreeing: usize) -> Finding {
     }
 
     let message = format!("{summary}; if one fails, Dynflare cannot detect your IP address");
-    finding(report, ProblemLevel::Warning, &message)
-        .hint("add more IP lookup services to the setting `pool`; `dynflare sources` lists them")
+    finding(report, ProblemLevel::Warning, &message).hint(format!(
+        "add more IP lookup services to the setting {}; `dynflare sources` lists them",
+        setting_name("pool")
+    ))
 }
 
 /// The finding for a family that a record would use, but that the pool cannot detect. This is not
@@ -114,8 +118,9 @@ pub fn judge_uncovered_family(report: &DetectionReport) -> Finding {
     };
     let message = format!("{problem} {family}, so records that need it are skipped");
     let hint = format!(
-        "no action needed if you do not want {family}; otherwise, add sources for it to `pool` \
-         (`dynflare sources` lists them)"
+        "no action needed if you do not want {family}; otherwise, add sources for it to {} \
+         (`dynflare sources` lists them)",
+        setting_name("pool")
     );
     finding(report, ProblemLevel::Note, &message).hint(hint)
 }
@@ -129,7 +134,11 @@ fn hint(report: &DetectionReport) -> Hint {
         return Hint::from(advice).and_command(command, HintAction::ShowAnswers);
     }
     detection_hint(report).unwrap_or_else(|| {
-        "check for a firewall, DNS filter or proxy, or add more IP lookup services to `pool`".into()
+        let pool = setting_name("pool");
+        format!(
+            "check for a firewall, DNS filter or proxy, or add more IP lookup services to {pool}"
+        )
+        .into()
     })
 }
 

@@ -19,7 +19,7 @@ use dynflare_report::fault_text::explain_fault;
 use dynflare_report::outcome_text::{outcome_text, step_lines};
 use dynflare_report::record_problem::RecordProblem;
 use dynflare_report::warning::{dns_problem, explain_warnings, has_difference, is_difference};
-use dynflare_report::words::{STRANDED_HINT, group, join_some, refusal_cause, refusal_hint};
+use dynflare_report::words::{group, join_some, refusal_cause, refusal_hint, stranded_hint};
 
 /// The findings about the records, from the results of a round that changes nothing.
 pub fn judge(events: &[RecordEvent], cleaner: &Cleaner) -> Vec<Finding> {
@@ -172,8 +172,11 @@ fn outcome_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
             let level = if is_recent { ProblemLevel::Note } else { ProblemLevel::Warning };
             finding(level, explanation.cause).optional_hint(explanation.hint)
         }
-        RecordOutcome::Grace(..) => finding(ProblemLevel::Note, outcome_text(event, cleaner)?)
-            .hint("no action needed if you want this; otherwise, set `on_no_address = \"keep\"`"),
+        RecordOutcome::Grace(..) => {
+            let step = HintStep::Setting("on_no_address", "keep".to_owned()).current_words();
+            finding(ProblemLevel::Note, outcome_text(event, cleaner)?)
+                .hint(format!("no action needed if you want this; otherwise, {step}"))
+        }
         RecordOutcome::NotAgreed(family) => {
             // If the connection of this family or uplink is down, the finding about the vote may
             // only be a note. The record's own finding therefore gives the cause.
@@ -223,6 +226,7 @@ fn note_findings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Finding> {
     let value = |observed: &ObservedValue| cleaner.excerpt(&observed.content);
 
     let mut findings = Vec::new();
+    let stranded = stranded_hint(event.key.name.as_str());
     for note in &event.notes {
         let (message, hint) = match note {
             _ if is_difference(event, note) => continue,
@@ -236,7 +240,7 @@ fn note_findings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Finding> {
             ),
             PlanNote::NotCreated(observed) if event.entry.has_ended => (
                 format!("{} is no longer updated, because its app has stopped", value(observed)),
-                STRANDED_HINT,
+                stranded.as_str(),
             ),
             PlanNote::NotCreated(observed) => (
                 format!(

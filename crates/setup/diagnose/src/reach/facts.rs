@@ -9,6 +9,7 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record::{Record, RecordType, RrSetKey};
 use dynflare_engine::confirm::ResolverAnswer;
 use dynflare_engine::round::ExpectedAddresses;
+use dynflare_messages::container;
 use dynflare_net::connection::local_address::is_in_local_network;
 use dynflare_net::connection::port_probe::PortState;
 use dynflare_report::nat::NatReport;
@@ -69,6 +70,11 @@ pub(super) struct PortFacts {
 }
 
 impl PortFacts {
+    /// Whether the device is this container in its own network, which only its host can reach.
+    pub(super) fn has_own_network(&self) -> bool {
+        self.interface.is_some() && container::is_engine_address(self.device.ip())
+    }
+
     /// The connection, if a port forwarding in the nearest router is not enough for it.
     pub(super) fn obstruction(&self) -> Option<&NatReport> {
         self.nat.as_ref().filter(|nat| nat.is_obstructed())

@@ -15,6 +15,9 @@ use dynflare_messages::step::{HintStep, current_list};
 use dynflare_net::connection::port_probe::{PortProtocol, PortState};
 use dynflare_report::nat::Reachability;
 
+/// Where the router and the devices at home find a container that has its own network.
+const DOCKER_HOST: &str = "the Docker host's IP address";
+
 pub(super) fn judge(
     target: &ReachTarget,
     facts: &VisitorFacts,
@@ -121,7 +124,7 @@ fn judge_missing_listener(target: &ReachTarget, port: &PortFacts, place: &str) -
     }
 
     let Some(other) = port.elsewhere else {
-        if container::is_engine_address(port.device.ip())
+        if port.has_own_network()
             && let Some(hint) = container::host_network_hint()
         {
             let message = "this container seems to have its own network, so it cannot see the app";
@@ -188,24 +191,35 @@ fn judge_outside(target: &ReachTarget, facts: &VisitorFacts, port: &PortFacts) -
     }
 }
 
+/// The address to which the router must forward the port.
+fn forwarding_target(port: &PortFacts) -> String {
+    if port.has_own_network() { DOCKER_HOST.to_owned() } else { port.device.ip().to_string() }
+}
+
+/// The address with the port at which devices at home reach the app.
+fn address_at_home(port: &PortFacts) -> String {
+    if port.has_own_network() { DOCKER_HOST.to_owned() } else { port.device.to_string() }
+}
+
 /// How to open the port for visitors.
 fn opening_fix(target: &ReachTarget, port: &PortFacts) -> String {
-    let device = port.device.ip();
+    let device = forwarding_target(port);
     let port_text = target.port_text();
 
     if let Some(nat) = port.obstruction() {
+        let machine = if port.has_own_network() { "the Docker host" } else { &device };
         format!(
-            "allow {port_text} in the firewall of {device}; if that is already done, {}",
+            "allow {port_text} in the firewall of {machine}; if that is already done, {}",
             nat.advice().unwrap_or_default()
         )
     } else if port.is_forwarded {
         format!("the router forwards the port, so allow it in the firewall of {device}")
-    } else if device != port.address {
+    } else if port.device.ip() != port.address {
         format!(
             "in the router, forward {port_text} to {device}; if that is already done, allow it in \
              this machine's firewall"
         )
-    } else if device.is_ipv6() {
+    } else if port.device.is_ipv6() {
         format!(
             "in the router's IPv6 firewall, allow {port_text} to {device}; if that is already \
              done, allow it in that device's own firewall"
@@ -259,8 +273,8 @@ fn judge_inside(target: &ReachTarget, facts: &VisitorFacts, port: &PortFacts) ->
 
 /// Ends a sentence with the way in which devices at home can connect without NAT loopback.
 fn with_home_alternative(start: &str, target: &ReachTarget, port: &PortFacts) -> Hint {
-    let Some(interface) = &port.interface else {
-        return format!("{start} connect to {} at home", port.device).into();
+    let Some(interface) = port.interface.as_ref().filter(|_| !port.has_own_network()) else {
+        return format!("{start} connect to {} at home", address_at_home(port)).into();
     };
 
     let name = format!(
@@ -281,16 +295,15 @@ fn may_lack_forwarding(port: &PortFacts) -> bool {
 }
 
 fn missing_forwarding(target: &ReachTarget, port: &PortFacts) -> LinkOutcome {
-    let device = port.device;
     let message = format!(
         "your router does not forward {} to {}, or has no NAT loopback",
         target.port_text(),
-        device.ip()
+        forwarding_target(port)
     );
     let test = format!("test {}:{} on your phone over mobile data", target.name, target.port);
     let fix = Hint::from(test)
         .and("if that fails, add this port forwarding in the router")
-        .and(format!("if it works, visitors can connect; use {device} at home"))
+        .and(format!("if it works, visitors can connect; use {} at home", address_at_home(port)))
         .with_detail(
             "if the phone still cannot connect, allow the port in this machine's firewall",
         );

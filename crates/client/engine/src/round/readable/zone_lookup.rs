@@ -11,6 +11,7 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::zone::ZoneQuery;
 use dynflare_core::saved_state::known_zones::KnownZone;
+use dynflare_messages::step::HintStep;
 use dynflare_provider::ProviderZone;
 use std::collections::BTreeMap;
 
@@ -158,13 +159,15 @@ pub(crate) async fn explain_wrong_zone(configured: &DomainName, events: &mut Rec
     if *failed_searches == MAX_FAILED_SEARCHES {
         return;
     }
-    let explained =
-        first.adapter().explain_wrong_zone(&first.account, configured, first.key()).await;
+    let explained = first.adapter().explain_wrong_zone(configured, first.key()).await;
     let Some((zone, explanation)) = explained else {
         *failed_searches += 1;
         return;
     };
     drop(failed_searches);
+
+    let step = HintStep::write_zone(&first.account, &zone, first.key());
+    let explanation = explanation.with_hint(step.current_words());
 
     for (_, fault) in failed.into_iter().filter(|(record, _)| record.name().is_within(&zone)) {
         *fault = explanation.clone();

@@ -141,5 +141,5 @@ pub(crate) fn unlisted_fault() -> Fault {
 fn unconfirmed_app_fault() -> Fault {
     let what = "the record was deleted or changed elsewhere, and its app may no longer run here";
     Fault::new(FaultClass::Unavailable, what)
-        .with_hint("check that the platform in `[discovery]` answers and lists the app")
+        .with_hint("check that the app's platform answers and lists the app")
 }

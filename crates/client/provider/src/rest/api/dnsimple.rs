@@ -109,8 +109,8 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
     (data["user"].is_object() && data["account"].is_null()).then(|| {
         ApiRefusal::new(FaultClass::Denied, "").explained(
             "the DNSimple token belongs to a user and not to an account",
-            "set `account` to the ID of the account, or create a token in the settings of the \
-             account",
+            "set `account` (DNSIMPLE_ACCOUNT) to the ID of the account, or create a token in the \
+             settings of the account",
         )
     })
 }

@@ -171,7 +171,8 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         ),
         Some("forbidden") => refusal.with_hint(
             "give the service account the role DNS Administrator for the project, and not only \
-             for the zone; if the zone is in another project, set `project`",
+             for the zone; if the zone is in another project, set `project` \
+             (GOOGLECLOUDDNS_PROJECT)",
         ),
         _ => refusal,
     })

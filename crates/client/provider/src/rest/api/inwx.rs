@@ -147,7 +147,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     Some(match (response.optional_text("/reasonCode"), response.optional_text("/details/0/code")) {
         (Some("Error_AccountUnlockRequired"), _) => refusal.explained(
             "the INWX account uses two-factor authentication",
-            "set `totp_secret` to the secret in the QR code that INWX shows \
+            "set `totp_secret` (INWX_TOTP_SECRET) to the secret in the QR code that INWX shows \
              when you enable two-factor authentication",
         ),
         (_, Some("ACCOUNT_UNLOCK_FAILED")) => refusal.explained(

@@ -203,7 +203,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         return Some(refusal.explained(
             "the access key has no permission to list hosted zones",
             "allow route53:ListHostedZones and ListHostedZonesByName for all resources, or set \
-             `hosted_zone_id`",
+             `hosted_zone_id` (ROUTE53_HOSTED_ZONE_ID)",
         ));
     }
     if code == "AccessDenied" && output.contains("route53:ChangeResourceRecordSets") {

@@ -110,6 +110,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     }
     Some(refusal.explained(
         "Vercel does not allow access to the domain with this token and team",
-        "set `team_id` to the ID of the team that has the domain, and use a token for that team",
+        "set `team_id` (VERCEL_TEAM_ID) to the ID of the team that has the domain, and use a \
+         token for that team",
     ))
 }

@@ -156,7 +156,7 @@ fn settings_error(account: &ProviderAccount) -> Option<String> {
         .then(|| {
             format!(
                 "`url` would send requests to {host} without encryption; use https://, or set \
-             `plain_http = \"yes\"`"
+                 `plain_http = \"yes\"` (WEBHOOK_PLAIN_HTTP=yes)"
             )
         })
 }

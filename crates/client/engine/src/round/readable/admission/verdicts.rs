@@ -122,7 +122,7 @@ impl<'a> ZoneAdmission<'a, '_> {
     fn fault_behind(&self, fact: MissingFact, record: RoundRecord<'a>) -> Fault {
         let fault = match fact {
             MissingFact::Address(family) => Some(conflicts::undecided_fault(record, family)),
-            MissingFact::Ipv4OfProxiedSites => Some(unknown_ipv4_fault()),
+            MissingFact::Ipv4OfProxiedSites => Some(unknown_ipv4_fault(record)),
             MissingFact::Records => self.names.records(self.zone, self.listing, record).err(),
             MissingFact::Wildcard => self.names.wildcard_fault(record.name()),
             MissingFact::WholeZone => {
@@ -152,18 +152,19 @@ fn with_proxy_hint(fault: Fault, record: RoundRecord) -> Fault {
     fault.with_hint(format!(
         "without the zone's other records, Dynflare cannot tell whether this one would reveal what \
          Cloudflare's proxy hides; try again, or {}",
-        proxy_choice()
+        proxy_choice(record)
     ))
 }
 
-fn unknown_ipv4_fault() -> Fault {
+fn unknown_ipv4_fault(record: RoundRecord) -> Fault {
     let cause = "the IPv4 address is unknown, so Dynflare cannot tell whether this record would \
                  reveal what Cloudflare's proxy hides";
     Fault::new(FaultClass::Unavailable, cause)
-        .with_hint(format!("wait until IPv4 works, or {}", proxy_choice()))
+        .with_hint(format!("wait until IPv4 works, or {}", proxy_choice(record)))
 }
 
-fn proxy_choice() -> String {
-    let [on, off] = [true, false].map(|is_on| HintStep::ChooseProxy(is_on).current_words());
+fn proxy_choice(record: RoundRecord) -> String {
+    let on = HintStep::ChooseProxy(true).current_words();
+    let off = HintStep::BypassProxy(record.name().to_string()).current_words();
     format!("decide about the hostname: for a website, {on}; otherwise, {off}")
 }
