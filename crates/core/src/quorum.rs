@@ -6,6 +6,10 @@
 //! receives events with the time, and returns actions. The panel is selected from a [`Pool`].
 //! [`check_address`] rejects addresses that must not be published before they count.
 //!
+//! A *witness* is a source whose answers could be forged, such as STUN. They are shown, but do not
+//! count. A *wide vote* asks a majority of the pool about a new address, and can overrule the
+//! panel.
+//!
 //! The guarantee: if the quorum is more than half of the panel, and the panel never exceeds its
 //! size, then fewer false operators than the quorum cannot cause a false result, even if they
 //! cooperate. A failure never lowers the quorum. A failed source is replaced, and if none is left,

@@ -1,4 +1,7 @@
-//! Everything that follows a round, in order.
+//! Decides what the results of a round mean. The caller saves the events.
+//!
+//! Discovery and the search for unlisted hostnames hand their facts to this module, too. A task
+//! sends no notification, and uses none up.
 
 use crate::facts::{CheckFacts, Closer};
 use crate::recorder::Recorder;

@@ -10,6 +10,7 @@
 //! 3. After 65 minutes, `due_listings` reports the hostnames that still have the old address.
 //!
 //! Without a saved state, neither is possible, and `first_run` names such hostnames at once.
+//! Every forecast, as in `doctor` or the web UI, runs the same rules on a copy of the state.
 //!
 //! The last two steps list the zones of the configured records (`zones`), and the
 //! [further ones](zone_search) of their accounts. The daemon uses [`UnlistedWorker`], and an update

@@ -5,6 +5,9 @@
 //! round therefore asks [`admit`] before it plans a record. The tasks and `doctor` get its verdicts
 //! from such a round.
 //!
+//! Only the configuration overrides a verdict, with `proxied=` or a written type. Updates at a
+//! provider that cannot list its records do not pass through here.
+//!
 //! Providers limit requests, and a broken IPv6 must not delay an A record. So the caller first asks
 //! with the facts that it has. If these do not suffice, [`Admission::Needs`] names the next one,
 //! and the caller asks again with it.

@@ -1,7 +1,8 @@
 //! A new token may be allowed to read but not to write. If the records are already correct, an
 //! update only reads them, so the user would learn of the mistake at the next change of address.
 //!
-//! This module finds out at once whether new credentials can write.
+//! This module finds out at once whether new credentials can write. It writes records again with
+//! the values that they have, so it needs no review.
 
 use crate::EditError;
 use crate::entries::list_names;

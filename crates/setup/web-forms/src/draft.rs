@@ -4,6 +4,7 @@
 //! Each submitted form that does not end its task leads to a new page of the draft. That page has
 //! an address, and holds all answers that have led to it. Back, a reload and a new login therefore
 //! only show a page again, and a form continues with the answers of the page that has sent it.
+//! A consent only counts for a question that looks exactly the same.
 //!
 //! Only success, Cancel, logging out and [`MAX_DRAFTS`] end a draft.
 

@@ -49,8 +49,8 @@ pub const OPTIONS: &[RecordOption] = &[
     },
     RecordOption {
         key: "content",
-        description: "template of the content, such as `v=spf1 ip4:{ipv4} -all`; `{{` and `}}` are \
-                      braces; can be repeated",
+        description: "template of the content, such as `v=spf1 ip4:{ipv4} -all`, which \
+                      Cloudflare's proxy does not hide; `{{` and `}}` are braces; can be repeated",
         set: |options, value| {
             for item in as_list(value) {
                 options.content.push((parse_template(&item)?, item.location.clone()));

@@ -1,4 +1,7 @@
 //! The environment variables, as a value.
+//!
+//! Only facts about the system are read directly: `dynflare_net` reads `SSL_CERT_FILE`,
+//! `SSL_CERT_DIR` and Windows' `COMPUTERNAME`, and the library for time zones reads `TZ`.
 
 use crate::values::converters::Converters;
 use crate::values::diagnostic::Diagnostic;

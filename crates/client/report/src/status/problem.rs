@@ -1,4 +1,7 @@
 //! Problems of the daemon that do not concern a single record. All reports show this list.
+//!
+//! Those of the program itself, such as an invalid configuration, are not in the saved state. Each
+//! status builds them from the current facts.
 
 use crate::status::{DaemonStatus, LeaseStatus};
 use crate::time_format::format_ago;
