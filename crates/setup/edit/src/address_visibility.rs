@@ -3,14 +3,15 @@
 //!
 //! A person can tell, however. They are asked whenever a task would write the first direct record
 //! with an address of this connection, and a listed hostname or a zone that the task has read has a
-//! proxied A or AAAA record. As in a round, only a direct hostname at Cloudflare shows the address.
-//! One at Duck DNS does not, because nobody can tell that it belongs to the proxied sites.
+//! proxied record, even if that is only the alias of a tunnel. As in a round, only a direct
+//! hostname at Cloudflare shows the address. One at Duck DNS does not, because nobody can tell that
+//! it belongs to the proxied sites.
 
 use crate::draft::ConfigDraft;
 use dynflare_config::Settings;
 use dynflare_core::address::{is_local_address, parse_addresses};
 use dynflare_core::record::Record;
-use dynflare_core::record::zone::ZoneView;
+use dynflare_core::record::zone::{ZoneView, has_proxy};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_provider::registry::AttributeKind;
@@ -32,7 +33,7 @@ impl AddressVisibility {
     pub(crate) fn of_zones<'z>(zones: impl IntoIterator<Item = &'z ZoneView>) -> Self {
         let mut visibility = Self::default();
         for zone in zones {
-            visibility.has_proxy |= !zone.addresses(true).is_empty();
+            visibility.has_proxy |= has_proxy(zone.hostnames().values().flatten());
 
             let mut direct = zone.addresses(false);
             direct.retain(|address| !is_local_address(*address));

@@ -19,7 +19,7 @@ const FOR_PEOPLE: &str = r"
 home=6                         | home   |           | home=66
 @=4 www=>@                     | www @  |           | @=44 www=>@
 @=4 mail=4 www=>@              | www    | Y/n       | @=44 mail=44 www=>@
-app=TUNNEL+ nas=LAN shop=VPS   | home   |           | app=TUNNEL+ home=44,66 nas=LAN shop=VPS
+app=TUNNEL+ nas=LAN shop=VPS   | home   | proxy?    | app=TUNNEL+ home=44+,66+ nas=LAN shop=VPS
 @=OLD4+                        | home   | proxy?    | @=OLD4+ home=44+,66+
 @=4 @.net=4,6 mail=4           | @      | y/n       | @=44 @.net=44,66 mail=44
 @=6+                           | new    | y/n proxy | @=66+ new=66+

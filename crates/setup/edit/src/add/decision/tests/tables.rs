@@ -26,7 +26,10 @@ const FOR_PEOPLE: &str = r"
 *=>@ @=4                       | nas    | y/n       | *=>@ @=44 nas=44,66
 home=4                         | home   |           | home=44
 home=6                         | home   |           | home=66
-app=TUNNEL+ nas=LAN shop=VPS   | home   |           | app=TUNNEL+ home=44,66 nas=LAN shop=VPS
+app=TUNNEL+ nas=LAN shop=VPS   | home   | proxy?    | app=TUNNEL+ home=44+,66+ nas=LAN shop=VPS
+app=TUNNEL                     | home   |           | app=TUNNEL home=44,66
+app=TUNNEL+ mail=4             | new    | y/n       | app=TUNNEL+ mail=44 new=44,66
+www=>home.net+                 | vpn    | proxy?    | vpn=44+,66+ www=>home.net+
 shop=VPS+                      | home   | proxy?    | home=44+,66+ shop=VPS+
 @=OLD4+                        | new    | proxy?    | @=OLD4+ new=44+,66+
 @=OLD4+                        | lan    |           | @=OLD4+ lan=LAN
