@@ -353,12 +353,68 @@ async fn a_record_with_the_address_of_the_vpn_only_counts_if_no_other_would_lose
     }
 }
 
+/// A round in which the services are reached through a transparent proxy, and see this address.
+fn through_proxy(address: &'static str, account: &Account, memory: SavedState) -> Play {
+    Play { v4: Says::FromServer(address, "198.18.0.4"), memory, ..Play::new(account) }
+}
+
 #[dynflare_testkit::test(start_paused)]
-async fn a_transparent_proxy_at_the_first_run_is_published() {
+async fn a_transparent_proxy_at_the_first_run_only_replaces_a_public_address_if_it_is_allowed() {
     let account = made_by_hand(OWN[1]);
-    only(RecordType::A, Play { v4: Says::FromServer(EXIT, "198.18.0.4"), ..Play::new(&account) })
-        .await;
+    account.held().lists_that_panic.push("example.org".to_owned());
+    let unread = only(RecordType::A, through_proxy(EXIT, &account, SavedState::default())).await;
+    account.held().lists_that_panic.clear();
+
+    let mut state = unread.saved_state;
+    for _ in 0..2 {
+        let held = only(RecordType::A, through_proxy(EXIT, &account, state)).await;
+        let problem = problem(&held, 0);
+        assert!(problem.contains("a transparent proxy") && problem.contains("`allow_vpn = true`"));
+        assert_eq!(account.contents(HOME), [OWN[1]]);
+        state = held.saved_state;
+    }
+
+    let mut allowed = through_proxy(EXIT, &account, state);
+    allowed.review.allow_vpn = true;
+    only(RecordType::A, allowed).await;
     assert_eq!(account.contents(HOME), [EXIT]);
+}
+
+#[dynflare_testkit::test(start_paused)]
+async fn a_transparent_proxy_that_replaces_no_public_address_is_published_and_followed() {
+    for account in [Account::default(), made_by_hand("1.1.1.1"), made_by_hand(EXIT)] {
+        let mut state = SavedState::default();
+        for address in [EXIT, "198.51.100.10"] {
+            let finished = only(RecordType::A, through_proxy(address, &account, state)).await;
+            assert_eq!(account.contents(HOME), [address]);
+            assert_eq!(warnings(&finished).len(), 1);
+            state = finished.saved_state;
+        }
+    }
+}
+
+#[dynflare_testkit::test(start_paused)]
+async fn a_later_transparent_proxy_that_lets_the_lookups_pass_holds_no_record_back() {
+    const OTHER: &str = "other.example.org";
+    let (account, state) = at_home().await;
+    account.record(OTHER, "203.0.113.5");
+
+    let keys = [HOME, OTHER].map(|name| key(name, RecordType::A));
+    let finished = through_proxy(OWN[1], &account, state).records(&keys).await;
+    assert_eq!(outcomes(&finished), ["unchanged", "changed"]);
+}
+
+#[dynflare_testkit::test(start_paused)]
+async fn a_family_that_only_a_later_transparent_proxy_has_gets_no_record() {
+    let account = Account::default();
+    let need = FamilyRequirement::IfPresent;
+    let first = both(Play { v6: Says::NoRoute, need, ..Play::new(&account) }).await;
+
+    let v6 = Says::FromServer(EXIT_V6, "fc00::4");
+    let finished =
+        both(Play { v6, need, ..through_proxy(EXIT, &account, first.saved_state) }).await;
+    assert_eq!(outcomes(&finished), ["not-agreed", "not-agreed"]);
+    assert_eq!(account.contents(HOME), [OWN[1]]);
 }
 
 #[dynflare_testkit::test(start_paused)]

@@ -21,7 +21,7 @@ use tokio::time::timeout;
 /// How long the verdict waits for the listings after the detections.
 const LISTING_LIMIT: Duration = Duration::from_secs(10);
 
-/// Waits for the detections, and decides about those that have gone through a new VPN.
+/// Waits for the detections, and decides about those that have gone through a new VPN or proxy.
 pub(super) async fn judge(context: &RoundContext) {
     let reports = context.detections.wait_for_undecided().await;
     if reports.is_empty() {
@@ -57,7 +57,9 @@ async fn find_verdict(context: &RoundContext, reports: &[Arc<DetectionReport>]) 
     }
 
     let networks: Vec<_> = reports.iter().flat_map(|report| detected_networks(report)).collect();
-    judge_new_vpn(&existing, &networks, &context.round.limits.allow)
+    let findings = reports.iter().filter_map(|report| report.detour.as_ref());
+    let detours = findings.map(|finding| &finding.detour);
+    judge_new_vpn(&existing, &networks, &context.round.limits.allow).for_detours(detours)
 }
 
 async fn listed(context: &RoundContext, records: &[RoundRecord<'_>]) -> Vec<ExistingAddresses> {

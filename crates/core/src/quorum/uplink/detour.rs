@@ -152,7 +152,7 @@ impl RouteHistory {
         }
     }
 
-    /// Whether the existing records must [decide about a VPN](crate::quorum::uplink::new_vpn)
+    /// Whether the existing records must [decide about a detour](crate::quorum::uplink::new_vpn)
     /// instead. That is so unless the saved route of the path does. `has_published` is whether
     /// Dynflare has published any address, because the route of a round that could not reach its
     /// provider proves nothing.
@@ -162,11 +162,17 @@ impl RouteHistory {
         (detour, published): (&Detour, PublishedMatch),
         has_published: bool,
     ) -> bool {
-        let is_usual = self.usual_route(path).is_some_and(|usual| usual.is_through(detour));
-        let is_refused = self.0.contains_key(&PathKey::of(path))
-            && self.decide(path, detour, published) == DetourDecision::Hold;
+        let proven_route = self.usual_route(path).filter(|_| has_published);
+        let is_held = self.decide(path, detour, published) == DetourDecision::Hold;
 
-        matches!(detour, Detour::Vpn(_)) && !is_refused && !(is_usual && has_published)
+        match detour {
+            Detour::Vpn(_) => {
+                let is_refused = is_held && self.0.contains_key(&PathKey::of(path));
+                !is_refused && !proven_route.is_some_and(|usual| usual.is_through(detour))
+            }
+            // A missing record accepts a proxy, which must not overrule the history.
+            Detour::TransparentProxy(_) => !is_held && proven_route.is_none(),
+        }
     }
 
     /// The saved way of a path, or else that of its other family.

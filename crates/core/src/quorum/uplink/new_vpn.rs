@@ -3,8 +3,11 @@
 //!
 //! This is one verdict for all records. If a single new hostname got the VPN's address, that VPN
 //! would look usual afterwards, and the next round would replace the home's address everywhere.
+//!
+//! A transparent proxy is judged in the same way, with [one exception](VpnVerdict::for_detours).
 
 use crate::address::{Prefix, is_placeholder};
+use crate::quorum::uplink::detour::Detour;
 use alloc::vec::Vec;
 use core::net::IpAddr;
 
@@ -41,6 +44,14 @@ impl VpnVerdict {
     /// Whether no record gets the address.
     pub fn holds_back(self) -> bool {
         matches!(self, Self::Hold | Self::Unproven)
+    }
+
+    /// The verdict for the detours of a round. A transparent proxy often lets the lookups pass, so
+    /// it needs no proof. Otherwise, its user could not publish a first hostname.
+    #[must_use]
+    pub fn for_detours<'d>(self, mut detours: impl Iterator<Item = &'d Detour>) -> Self {
+        let has_vpn = detours.any(|detour| matches!(detour, Detour::Vpn(_)));
+        if self == Self::Unproven && !has_vpn { Self::Usual } else { self }
     }
 }
 

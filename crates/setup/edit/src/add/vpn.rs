@@ -2,6 +2,7 @@
 //!
 //! A person may want exactly that address, and is asked by the [review](crate::review). That is not
 //! offered if a configured record has another public address, because `allow_vpn` would replace it.
+//! Nor is it offered for a transparent proxy, which a round does not hold back for lack of proof.
 
 use crate::EditError;
 use crate::add::AddAudience;
@@ -14,7 +15,7 @@ use dynflare_engine::event::RecordEvent;
 use dynflare_engine::round::RoundMode;
 
 /// Writes `allow_vpn` into the draft if a person can be asked for it, and returns whether it has.
-/// Fails if a VPN keeps the planned records from their address otherwise.
+/// Fails if a detour keeps the planned records from their address otherwise.
 pub(super) fn offer_or_refuse(
     edit: &mut PreparedEdit,
     plan: &[RecordEvent],
@@ -34,16 +35,23 @@ pub(super) fn offer_or_refuse(
     for event in plan {
         let held = event.detections.iter().filter(|report| report.is_held() && report.has_result());
         for finding in held.filter_map(|report| report.detour.as_ref()) {
-            if let Detour::Vpn(interface) = &finding.detour {
-                held_events.push(event.clone());
-                findings.push((interface, finding.new_vpn));
-            }
+            held_events.push(event.clone());
+            findings.push(finding);
         }
     }
-    let Some(&(interface, _)) = findings.first() else { return Ok(false) };
+    if findings.is_empty() {
+        return Ok(false);
+    }
 
-    let is_harmless = findings.iter().all(|(_, verdict)| *verdict == Some(VpnVerdict::Unproven));
-    if audience == AddAudience::Person && is_harmless {
+    let interface = findings.iter().find_map(|finding| match &finding.detour {
+        Detour::Vpn(interface) => Some(interface),
+        Detour::TransparentProxy(_) => None,
+    });
+    let is_harmless = findings.iter().all(|one| one.new_vpn == Some(VpnVerdict::Unproven));
+    if let Some(interface) = interface
+        && audience == AddAudience::Person
+        && is_harmless
+    {
         edit.apply(&FileEdit::AllowVpn)?;
         edit.forget_lookups();
         edit.vpn = Some(interface.clone());
@@ -61,6 +69,10 @@ pub(super) fn offer_or_refuse(
         // A setup has no file yet that could get the setting.
         Err(error) if edit.is_left_to_checks => Err(error.with_line(
             "to save that setting, repeat this command with the variable `DYNFLARE_ALLOW_VPN=true`",
+        )),
+        Err(error) if edit.draft.is_new() || edit.draft.is_for_browser => Err(error.with_line(
+            "instead of that setting, you can start Dynflare with the variable \
+             `DYNFLARE_ALLOW_VPN=true`",
         )),
         Err(error) => Err(error),
     }

@@ -95,6 +95,23 @@ fn the_records_decide_about_a_vpn_unless_a_saved_route_does() {
 }
 
 #[test]
+fn the_records_only_decide_about_a_transparent_proxy_that_the_history_knows_nothing_of() {
+    let proxy = Detour::of_server([198, 18, 0, 4].into()).expect("a proxy's address");
+    let is_new = |history: &RouteHistory, path, published, has_published| {
+        history.is_new_vpn(path, (&proxy, published), has_published)
+    };
+    assert!(is_new(&RouteHistory::default(), &V4, Nothing, false));
+    assert!(is_new(&RouteHistory::default(), &V4, Same, true), "a record could not be read");
+    assert!(!is_new(&direct(), &V4, Same, true), "the proxy lets the lookups pass");
+    assert!(!is_new(&direct(), &V6, OtherFamily, true), "only the proxy has IPv6");
+
+    let mut through_proxy = RouteHistory::default();
+    through_proxy.note_detour(&V4, (&proxy, Nothing), Warn, Timestamp::EPOCH);
+    assert!(!is_new(&through_proxy, &V4, Different, true));
+    assert!(is_new(&through_proxy, &V4, Nothing, false), "that round has published nothing");
+}
+
+#[test]
 fn an_established_tunnel_may_be_interrupted_for_less_than_a_day() {
     let (mut upgraded, mut used) = (RouteHistory::default(), RouteHistory::default());
     check(&mut upgraded, Same, Timestamp::from_secs(DAY));
