@@ -41,7 +41,7 @@ async fn provider_only_allows_cloudflares_sources_the_router_and_the_interface()
         .collect();
     assert_eq!(
         ids,
-        ["cloudflare", "cloudflare-client", "cloudflare-doh", "cloudflare-www", "router"]
+        ["cloudflare", "cloudflare-client", "cloudflare-doh", "cloudflare-www", "nat-pmp", "upnp"]
     );
     assert_eq!((&value["panel"], &value["quorum"]), (&1.into(), &1.into()));
     assert!(
@@ -74,10 +74,10 @@ async fn provider_only_uses_the_router_and_the_interface_if_the_provider_has_no_
 #[dynflare_testkit::test]
 async fn provider_only_asks_each_provider_that_runs_a_source_but_not_for_a_server_of_the_user() {
     for (provider, table, expected) in [
-        ("desec", "", "desec, router, interface"),
-        ("dynu-dyndns", "", "dynu, router, interface"),
-        ("hetzner-cloud", "", "hetzner, router, interface"),
-        ("route53", "", "amazon, amazon-checkip, router, interface"),
+        ("desec", "", "desec, nat-pmp, upnp, interface"),
+        ("dynu-dyndns", "", "dynu, nat-pmp, upnp, interface"),
+        ("hetzner-cloud", "", "hetzner, nat-pmp, upnp, interface"),
+        ("route53", "", "amazon, amazon-checkip, nat-pmp, upnp, interface"),
         (
             "desec",
             "providers.desec.base_url = \"https://dns.example.org/api/v1\"",
@@ -116,6 +116,30 @@ fn the_link_for_a_token_of_cloudflare_is_complete_and_its_question_asks_for_one_
     let link = info.credential_page.expect("a link");
     assert!(link.contains("permissionGroupKeys=") && link.contains("&zoneId=all"), "{link}");
     assert!(info.setup_fields()[0].description.contains("limit it to your domain"));
+}
+
+#[dynflare_testkit::test]
+async fn init_saves_the_variable_for_later_runs_unless_an_argument_overrides_it() {
+    for (variable, argument, expected) in [
+        ("provider-only", "", Some("privacy = \"provider-only\"")),
+        ("open", "--privacy provider-only", Some("privacy = \"provider-only\"")),
+        ("", "", None),
+    ] {
+        let folder = Folder::new();
+        let config = folder.path().join("dynflare.toml");
+        let line = format!("init home.duckdns.org --type A --generate cron {argument}");
+        dynflare(line.split_whitespace())
+            .env("DYNFLARE_CONFIG", &config)
+            .env("DYNFLARE_POOL", "static:11.22.33.44")
+            .env("DYNFLARE_PRIVACY", variable)
+            .env("DUCKDNS_TOKEN", "a-b-c")
+            .run()
+            .await
+            .exits(0);
+
+        let text = std::fs::read_to_string(&config).expect("the configuration");
+        assert_eq!(text.lines().find(|line| line.starts_with("privacy")), expected, "{text}");
+    }
 }
 
 #[dynflare_testkit::test]

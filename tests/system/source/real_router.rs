@@ -152,6 +152,47 @@ async fn a_router_decides_alone_only_if_the_user_gives_it_a_vote() {
     assert_eq!(fake.contents("example.com", "home.example.com", "A"), [WAN]);
 }
 
+#[dynflare_testkit::test(multi_thread)]
+async fn provider_only_opens_no_port_while_the_lookups_of_the_provider_fail() {
+    let Some(lab) = NetworkLab::new(LabTopology::Plain) else { return };
+    lab.set_wan(WAN.parse().expect("an address"));
+    lab.resolver(LabHost::HOME, "127.0.0.1");
+    let Some(router) = Miniupnpd::start(&lab) else { return };
+
+    let fake = FakeCloudflare::new();
+    fake.add_token(TOKEN, FakePermissions::all());
+    fake.add_zone(FakeZone::new("example.com"));
+    let _provider =
+        TestHttpServer::http_on(lab.listen(LabHost::HOME, "192.168.77.50:80"), fake.handler());
+
+    let folder = Folder::new();
+    let text = format!(
+        "version = 1\n\
+         records = ['cloudflare:example.com:A:home']\n\
+         privacy = 'provider-only'\n\
+         confirm = false\n\
+         state_dir = '{}'\n\
+         [providers.cloudflare]\n\
+         base_url = 'http://192.168.77.50/client/v4'\n\
+         token = '{TOKEN}'\n",
+        folder.path().join("state").display()
+    );
+    let config = folder.file("dynflare.toml", &text).display().to_string();
+    let update = || {
+        lab.run(LabHost::HOME, dynflare(["update", "--config", &config])).exits(0);
+        fake.contents("example.com", "home.example.com", "A")
+    };
+    assert_eq!(update(), [WAN]);
+
+    // Many routers only have UPnP.
+    lab.block(LabHost::ROUTER, "udp dport 5351", PacketAction::Reject);
+    lab.set_wan("11.22.33.45".parse().expect("an address"));
+    assert_eq!(update(), ["11.22.33.45"]);
+
+    router.process.logs_blocking("GetExternalIPAddress");
+    assert!(!router.process.log().contains("PCP MAP"), "{}", router.process.log());
+}
+
 /// The output of `dynflare doctor -v --router`.
 fn doctor(lab: &NetworkLab, seen: &str) -> String {
     run_doctor(lab, seen, "", &["-v", "--router"]).text()

@@ -3,6 +3,7 @@
 
 use crate::table::SOURCES;
 use crate::{Source, router};
+use dynflare_core::address::Family;
 
 /// The `operator` that marks a source as run by the user.
 const OWN_OPERATOR: &str = "self";
@@ -52,6 +53,9 @@ impl Source {
     /// The pool if only these operators may learn the address: their sources from the default pool,
     /// then the router, then this machine's interfaces.
     ///
+    /// PCP opens a port on the router to learn the address. So it is only used if the operators
+    /// have no sources, and not in every check while theirs fail.
+    ///
     /// Cloudflare has several sources for each IP version. If none of them answers, an interface's
     /// address probably does not work either, such as an IPv6 address without a route.
     pub fn pool_for_operators(operators: &[&str]) -> Vec<Self> {
@@ -59,7 +63,11 @@ impl Source {
         pool.retain(|source| operators.contains(&source.operator.as_str()));
 
         let own_source = |spec| Self::parse_spec(spec).expect("invariant: a test checks this spec");
-        pool.push(own_source("router"));
+        if pool.iter().any(|source| source.supports_family(Family::V4)) {
+            pool.extend(["nat-pmp", "upnp"].map(own_source));
+        } else {
+            pool.push(own_source("router"));
+        }
         if !operators.contains(&CLOUDFLARE) {
             pool.push(own_source("interface"));
         }
@@ -118,8 +126,9 @@ mod tests {
                 .collect::<Vec<_>>()
         };
         assert_eq!(ids(&[]), ["router", "interface"]);
+        assert_eq!(ids(&["desec"]), ["desec", "nat-pmp", "upnp", "interface"]);
         let cloudflare = ["cloudflare", "cloudflare-client", "cloudflare-doh", "cloudflare-www"];
-        assert_eq!(ids(&["cloudflare"]), [cloudflare.as_slice(), &["router"]].concat());
+        assert_eq!(ids(&["cloudflare"]), [cloudflare.as_slice(), &["nat-pmp", "upnp"]].concat());
         assert!(
             Source::pool_for_operators(&["cloudflare"])
                 .iter()

@@ -208,7 +208,11 @@ async fn offer_service(terminal: &TerminalSession<'_>) -> Result<Exit, EditError
 /// Creates a new configuration. The questions are asked in forms or at the terminal. In a script, a
 /// missing answer is an error.
 async fn set_up(arguments: &Args, terminal: &TerminalSession<'_>) -> Result<Exit, EditError> {
-    let draft = new_draft(terminal)?;
+    let mut draft = new_draft(terminal)?;
+    if !arguments.starts_daemon {
+        save_privacy_variable(&mut draft)?;
+    }
+
     let mut options = add_options(arguments)?;
     options.is_dry_run = terminal.is_dry_run();
     options.tests_writing = !options.is_dry_run;
@@ -243,6 +247,17 @@ async fn set_up(arguments: &Args, terminal: &TerminalSession<'_>) -> Result<Exit
         Box::pin(ask_remaining_questions(edit, start, overwrites, terminal)).await?
     };
     write_and_install(arguments, &choices, terminal).await
+}
+
+/// The service or cron job does not get the variables of this command, so it would ask the public
+/// IP lookup services. `--privacy` is already in the file, and takes precedence.
+fn save_privacy_variable(draft: &mut ConfigDraft) -> Result<(), EditError> {
+    let settings = draft.settings_without_secrets()?;
+    let privacy = &settings.general.privacy;
+    if matches!(privacy.origin, Origin::Variable(_)) && draft.file.get(&["privacy"]).is_none() {
+        draft.file.set(&["privacy"], privacy.value.to_string());
+    }
+    Ok(())
 }
 
 /// Says who will learn the address, while the user can still cancel. A user who has chosen the
