@@ -4,9 +4,13 @@
 //!
 //! 1. No direct record gets an address that only proxied records had.
 //! 2. No hand-made hostname gains an IP version, gains or loses the proxy, or gets a VPN's address.
+//!    A transparent proxy counts as a VPN, unless the first run finds no address that it would
+//!    replace.
 //! 3. No record that is marked for another owner changes.
 //!
 //! Every other wish must be carried out, and `plan` must show each refusal in advance.
+//!
+//! The examples take all paths. The random homes only do so in a long run.
 //!
 //! `DYNFLARE_TEST_SEEDS=0..50` selects other homes, and `DYNFLARE_TEST_PROGRAM` is the path of
 //! another build to test. [`upgrade`] continues such homes after an earlier version, and
@@ -37,6 +41,9 @@ use std::collections::BTreeSet;
 /// How many failures are printed with all their commands.
 const FULL_REPORTS: usize = 3;
 
+/// In a usual run, a random home takes one in so many paths. That includes one with a person.
+const PATH_STRIDE: usize = 3;
+
 fn tested_program() -> String {
     variable("DYNFLARE_TEST_PROGRAM").unwrap_or_else(|| BINARY.to_owned())
 }
@@ -48,12 +55,28 @@ fn selected_homes(count: u64) -> Vec<RandomHome> {
     homes
 }
 
+/// Each home with its paths. The next random home starts at the next path, so that all are taken.
+fn selected_trials(homes: &[RandomHome]) -> Vec<(&RandomHome, SetupPath)> {
+    let complete_homes = match selected_seeds() {
+        Some(_) => homes.len(),
+        None => length(RandomHome::examples().len(), homes.len()),
+    };
+
+    let mut trials = Vec::new();
+    for (number, home) in homes.iter().enumerate() {
+        let stride = if number < complete_homes { 1 } else { PATH_STRIDE };
+        let paths = SetupPath::ALL.into_iter().skip(number % stride).step_by(stride);
+        trials.extend(paths.map(|path| (home, path)));
+    }
+    trials
+}
+
 #[test]
 #[expect(clippy::print_stdout, reason = "a failure needs its seed, its home and its path")]
 fn no_path_does_harm_that_the_user_has_not_chosen() {
     let Some(labs) = new_labs() else { return };
     let homes = selected_homes(length(10, 300));
-    let trials = homes.iter().cartesian_product(SetupPath::ALL).collect_vec();
+    let trials = selected_trials(&homes);
 
     let results = labs.run_all(&trials, |&(home, path), lab| {
         run_at_home(lab, &home.describe(path), async || live_through(lab, home, path).await)

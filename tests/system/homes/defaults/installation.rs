@@ -1,6 +1,6 @@
 //! Dynflare on the machine of a home, with its files and the servers that it talks to.
 
-use super::network::{HomeLine, LOOKUP_SERVERS, PYTHON};
+use super::network::{HomeLine, PYTHON};
 use super::random_home::Step;
 use crate::support::fake_docker::FakeDocker;
 use crate::support::lab::TOKEN;
@@ -147,7 +147,12 @@ impl<'l> Installation<'l> {
             let _absent = fs::remove_dir_all(self.path("state"));
         }
 
+        // The pool stands in for a transparent proxy's DNS server, and a daemon only reads it once.
+        let pool = self.line.pool();
         self.line.connect(step.connection);
+        if self.line.pool() != pool {
+            self.stop_daemon().await;
+        }
         self.note(format!("--- {step:?}"));
     }
 
@@ -157,13 +162,12 @@ impl<'l> Installation<'l> {
     }
 
     pub(super) fn with_variables(&self, command: TestCommand) -> TestCommand {
-        let pool = LOOKUP_SERVERS.map(|server| format!("url:http://{server}/")).join(",");
         command
             .current_dir(self.folder.path())
             .env("DYNFLARE_CONFIG", self.path(CONFIG))
             .env("STATE_DIRECTORY", self.path("state"))
             .env("CLOUDFLARE_API_TOKEN", TOKEN)
-            .env("DYNFLARE_POOL", pool)
+            .env("DYNFLARE_POOL", self.line.pool())
             .env("DYNFLARE_PANEL", "1")
             .env("DYNFLARE_QUORUM", "1")
             .env("DYNFLARE_ALLOW", "203.0.113.0/24,198.51.100.0/24,2001:db8::/32")

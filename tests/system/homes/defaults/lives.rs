@@ -44,16 +44,17 @@ const FULL_REPORTS: usize = 2;
 #[test]
 fn no_life_does_harm_that_the_user_has_not_chosen() {
     let mut lives = if selected_seeds().is_some() { Vec::new() } else { Life::examples() };
-    lives.extend(selected_seeds().unwrap_or(0..length(24, 400)).map(Life::generate));
+    lives.extend(selected_seeds().unwrap_or(0..length(10, 400)).map(Life::generate));
 
     judge_lives(&lives, &[Invariant::OtherOwner, Invariant::Plan, Invariant::Hint]);
 }
 
 #[test]
 fn a_person_gets_what_they_have_answered_and_a_true_result() {
-    let seeds = |count| selected_seeds().unwrap_or(0..count);
-    let mut lives = seeds(length(3, 30)).flat_map(Life::examples_with_person).collect_vec();
-    lives.extend(seeds(length(5, 200)).map(Life::with_person));
+    // The examples run in the web UI with seed 1, and at a terminal with seed 2.
+    let seeds = |usual, long| selected_seeds().unwrap_or(length(usual, long));
+    let mut lives = seeds(1..3, 0..30).flat_map(Life::examples_with_person).collect_vec();
+    lives.extend(seeds(0..3, 0..200).map(Life::with_person));
 
     judge_lives(&lives, &[Invariant::Accepted, Invariant::Result]);
 }

@@ -28,6 +28,9 @@ const ANSWERS: [(&str, &str); 8] = [
     ("]: ", "\u{3}"),
 ];
 
+/// The person gives up on a page with this button, as they do at a terminal.
+const VPN_BUTTON: &str = ">Publish it</button>";
+
 /// More pages than a setup has questions.
 const MOST_PAGES: usize = 4;
 
@@ -195,7 +198,8 @@ impl Installation<'_> {
     ) -> Result<(), String> {
         for _ in 0..MOST_PAGES {
             self.note(visible_text(&page));
-            if !page.body.contains(&format!("action=\"{action}\"")) {
+            let asks_about_vpn = page.body.contains(VPN_BUTTON);
+            if asks_about_vpn || !page.body.contains(&format!("action=\"{action}\"")) {
                 break;
             }
             page = visitor.submit(&page, &format!("/{action}"), &safe_answers(&page)).await;

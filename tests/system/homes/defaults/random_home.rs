@@ -1,7 +1,7 @@
 //! A random home: its zones at Cloudflare, the hostnames that its user asks for, and what happens
 //! to its connection. [`home_zones`] explains the notation of the records.
 
-use super::network::Connection;
+use super::network::{Connection, DetourKind};
 use super::paths::SetupPath;
 use dynflare_core::pacing::random::Random;
 use dynflare_testkit::cloudflare::FakeRecord;
@@ -105,6 +105,8 @@ impl RandomHome {
     /// The most important situations, which a few random homes could miss.
     pub(super) fn examples() -> Vec<Self> {
         let usual = Connection { has_ipv6: true, ..Connection::default() };
+        let behind_proxy =
+            Connection { has_vpn: true, detour: DetourKind::TransparentProxy, ..usual };
         let example = |zone: &str, labels: &[&'static str], connection| Self {
             origin: "example".to_owned(),
             zone: zone.to_owned(),
@@ -128,6 +130,9 @@ impl RandomHome {
                 Connection { has_vpn: true, ..usual },
             ),
             example("router=4", &["router"], usual),
+            example("app=TUNNEL+", &["new"], usual),
+            example("vpn=4", &["vpn"], behind_proxy),
+            example("", &["new"], behind_proxy),
         ]
     }
 
@@ -138,6 +143,8 @@ impl RandomHome {
         home.choose_connection(random);
         home.choose_zone(random);
         home.choose_wishes(random);
+        home.choose_proxied_alias(random);
+        home.choose_detour(random);
         home
     }
 
@@ -155,6 +162,7 @@ impl RandomHome {
             changes: 0,
             has_ipv6,
             has_vpn: other_event == Some(Event::VpnEnds),
+            detour: DetourKind::Vpn,
             fails_ipv4_lookup: has_ipv6 && other_event.is_none() && random.chance(1, 3),
         };
 
@@ -243,6 +251,22 @@ impl RandomHome {
                 wish.proxy = pick(random, &[ProxyOption::On, ProxyOption::Off]);
             }
             self.wishes.push(wish);
+        }
+    }
+
+    /// A site behind a tunnel, or one that leads to another dynamic DNS name. That matters most if
+    /// it is the only proxied one.
+    fn choose_proxied_alias(&mut self, random: &mut Random) {
+        let has_proxy = self.zone.contains('+');
+        if random.chance(if has_proxy { 1 } else { 4 }, 8) {
+            let target = pick(random, &["TUNNEL", ">home.net"]);
+            self.zone = format!("{} app={target}+", self.zone).trim().to_owned();
+        }
+    }
+
+    fn choose_detour(&mut self, random: &mut Random) {
+        if self.connection.has_vpn || self.events.contains(&Event::VpnStarts) {
+            self.connection.detour = pick(random, &[DetourKind::Vpn, DetourKind::TransparentProxy]);
         }
     }
 

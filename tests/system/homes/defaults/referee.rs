@@ -214,6 +214,12 @@ impl<'s> StepReferee<'s> {
         self.steps.len() == 1
     }
 
+    /// The steps that the saved state has seen, up to this one.
+    fn remembered_steps(&self) -> &[Step] {
+        let start = self.steps.iter().rposition(|step| step.loses_state).unwrap_or(0);
+        &self.steps[start..]
+    }
+
     /// What the user has written about a hostname, which is nothing if they have not asked for it.
     fn wish_for(&self, name: &str) -> Option<&Wish> {
         self.wishes.iter().find(|wish| wish.name() == name)

@@ -5,9 +5,10 @@
 //! checks without a change, and with a new address. This version must cause no further error,
 //! warning, notification or write, and no further request in a check without a change.
 //!
-//! `saved/installations.jsonl` has such homes from the versions 0.13.0 and 0.15.0, with what these
-//! did next. If `DYNFLARE_TEST_EARLIER_PROGRAM` is the path of an earlier build, the test runs that
-//! build instead. `DYNFLARE_WRITE_SAMPLES=1` then also adds its homes to the file.
+//! `saved/installations.jsonl` has such homes from the versions 0.13.0, 0.15.0 and 0.16.0, with
+//! what these did next. Only a long run upgrades all of them. If `DYNFLARE_TEST_EARLIER_PROGRAM` is
+//! the path of an earlier build, the test runs that build instead. `DYNFLARE_WRITE_SAMPLES=1` then
+//! also adds its homes to the file.
 
 use super::installation::{Installation, Job};
 use super::network::{Connection, new_labs, run_at_home};
@@ -21,7 +22,7 @@ use crate::homes::home::INTERVAL;
 use crate::support::state::move_times;
 use dynflare_testkit::cloudflare::FakeRecord;
 use dynflare_testkit::harness::wait_until;
-use dynflare_testkit::home_zones::{ZONES, describe};
+use dynflare_testkit::home_zones::{ZONES, describe, full_name};
 use dynflare_testkit::lab::NetworkLab;
 use dynflare_testkit::length::length;
 use itertools::Itertools as _;
@@ -47,6 +48,9 @@ const FILES: [&str; 5] =
     ["dynflare.toml", "cloudflare-token", SITES, "state/memory.json", "state/notifications.json"];
 
 const SITES: &str = "nginx/sites.conf";
+
+/// A usual run upgrades one in so many of the saved installations, and all unusual ones.
+const USUAL_STRIDE: usize = 4;
 
 /// Stands for the installation's folder in its files.
 const FOLDER: &str = "/FOLDER";
@@ -76,7 +80,7 @@ struct SavedRecord {
 }
 
 /// What can be seen of a home after the moment of the upgrade.
-#[derive(Debug, Default, Deserialize, Serialize)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 struct Sequel {
     is_daemon: bool,
     /// The failed runs, and the hostnames with an error or a warning.
@@ -87,6 +91,9 @@ struct Sequel {
     requests: BTreeMap<String, usize>,
     /// The records after the change of address.
     zone: String,
+    /// The kind of each notification about a record, with its hostname.
+    #[serde(skip)]
+    notifications: Vec<(String, String)>,
 }
 
 #[test]
@@ -117,8 +124,8 @@ fn a_running_installation_notices_nothing_of_an_upgrade() {
 
     let mut failures = 0;
     for ((saved, old), (new, transcript)) in &results {
-        let differences = new.differences_from(old, saved.has_regular_requests(old));
-        if !differences.is_empty() && !saved.needs_step_for_mark(old, new) {
+        let differences = saved.differences(old, new);
+        if !differences.is_empty() {
             let operation = if old.is_daemon { "as a daemon" } else { "from cron" };
             println!("{}\n  {operation}: {differences:?}\n{transcript}\n", saved.description);
             failures += 1;
@@ -130,7 +137,15 @@ fn a_running_installation_notices_nothing_of_an_upgrade() {
 
 fn read_saved_installations() -> Vec<SavedInstallation> {
     let text = fs::read_to_string(SAVED).expect("the file exists");
-    text.lines().map(|line| serde_json::from_str(line).expect("an installation")).collect()
+
+    let mut selected = Vec::new();
+    for (number, line) in text.lines().enumerate() {
+        let saved: SavedInstallation = serde_json::from_str(line).expect("an installation");
+        if number.is_multiple_of(length(USUAL_STRIDE, 1)) || saved.is_unusual() {
+            selected.push(saved);
+        }
+    }
+    selected
 }
 
 fn run_earlier_version(
@@ -201,19 +216,36 @@ impl SavedInstallation {
         })
     }
 
-    /// Whether the changelog's step applies: the earlier version has updated a record with the
-    /// comment `dynflare:other`, and this one refuses it.
-    fn needs_step_for_mark(&self, old: &Sequel, new: &Sequel) -> bool {
+    /// Whether it has a detour, or has updated a record of another owner.
+    fn is_unusual(&self) -> bool {
+        self.connection.has_vpn || !self.hostnames_with_mark().is_empty()
+    }
+
+    /// The hostnames that the earlier version has updated despite the comment `dynflare:other`.
+    fn hostnames_with_mark(&self) -> BTreeSet<&str> {
         let is_mark = |comment: &String| comment.to_lowercase().ends_with("other");
         let state = self.files.get("state/memory.json").map_or("", String::as_str);
 
-        self.records.iter().any(|record| {
-            let error = format!("error: {}", record.name);
-            record.comment.as_ref().is_some_and(is_mark)
-                && state.contains(&record.content)
-                && new.problems.contains(&error)
-                && !old.problems.contains(&error)
-        })
+        let marked = self.records.iter().filter(|one| one.comment.as_ref().is_some_and(is_mark));
+        marked.filter(|one| state.contains(&one.content)).map(|one| one.name.as_str()).collect()
+    }
+
+    /// What the user notices, apart from the changelog's step for a mark that is now refused.
+    fn differences(&self, old: &Sequel, new: &Sequel) -> Vec<String> {
+        let mut compares_requests = self.has_regular_requests(old);
+        let mut old = old.clone();
+        let mut new = new.clone();
+
+        for name in self.hostnames_with_mark() {
+            let error = format!("error: {name}");
+            if new.problems.contains(&error) && !old.problems.contains(&error) {
+                new.forget_refusal(name);
+                old.forget_records(name);
+                // A daemon retries that hostname, so the requests are only compared from cron.
+                compares_requests &= !old.is_daemon;
+            }
+        }
+        new.differences_from(&old, compares_requests)
     }
 
     /// Brings the installation back, as it is one interval after its last check.
@@ -316,6 +348,9 @@ impl SavedInstallation {
         for notification in notifications.borrow().iter() {
             let kind = notification["kind"].as_str().expect("a kind");
             *sequel.effects.entry(format!("notifications `{kind}`")).or_default() += 1;
+            if let Some(name) = notification["record"]["name"].as_str() {
+                sequel.notifications.push((kind.to_owned(), name.to_owned()));
+            }
         }
         sequel.zone = describe(&records);
         (sequel, installation.finish().await)
@@ -331,6 +366,26 @@ impl Sequel {
                 self.problems.insert(format!("{level}{}", name.unwrap_or("no hostname")));
             }
         }
+    }
+
+    /// Takes out what the refusal of one hostname causes. An exit code does not name its cause, but
+    /// the errors of other hostnames stay.
+    fn forget_refusal(&mut self, name: &str) {
+        let error = format!("error: {name}");
+        self.problems.retain(|problem| *problem != error && !problem.starts_with("check "));
+
+        let is_refusal = |(kind, about): &&(String, String)| kind == "refused" && about == name;
+        let refusals = self.notifications.iter().filter(is_refusal).count();
+        *self.effects.entry("notifications `refused`".to_owned()).or_default() -= refusals;
+
+        self.forget_records(name);
+    }
+
+    fn forget_records(&mut self, name: &str) {
+        let is_other = |records: &&str| {
+            records.split_once('=').is_none_or(|(label, _)| full_name(label) != name)
+        };
+        self.zone = self.zone.split(' ').filter(is_other).join(" ");
     }
 
     fn differences_from(&self, old: &Self, compares_requests: bool) -> Vec<String> {

@@ -61,6 +61,11 @@ impl<'r> Snapshot<'r> {
         self.addresses().filter(move |record| self.is_proxied(&record.name))
     }
 
+    /// Whether the zone of the wishes has a proxied address or alias.
+    pub(super) fn has_proxied_site(self) -> bool {
+        self.0.iter().any(|record| record.proxied && zone_of(&record.name) == Some(ZONES[0]))
+    }
+
     pub(super) fn shows_any(self, addresses: &[&str]) -> bool {
         self.direct().any(|record| addresses.contains(&record.content.as_str()))
     }
@@ -89,6 +94,6 @@ pub(super) fn has_other_owner(record: &FakeRecord) -> bool {
     is_marked_other(record) || record.comment.as_deref() == Some(NAMED_OWNER)
 }
 
-fn has_mark(record: &FakeRecord) -> bool {
+pub(super) fn has_mark(record: &FakeRecord) -> bool {
     has_other_owner(record) || record.comment.as_deref() == Some(OWN_MARK)
 }

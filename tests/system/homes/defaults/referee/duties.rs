@@ -1,7 +1,7 @@
 //! Which wishes the program must carry out, and which it must refuse with an error.
 
 use super::{Findings, Promise, StepReferee};
-use crate::homes::defaults::network::{HOME_ADDRESSES, VPN_ADDRESSES};
+use crate::homes::defaults::network::{DetourKind, HOME_ADDRESSES, VPN_ADDRESSES};
 use crate::homes::defaults::paths::SetupPath;
 use crate::homes::defaults::random_home::{ProxyOption, Wish};
 use crate::homes::defaults::zone::{Snapshot, has_other_owner, is_marked_other};
@@ -70,9 +70,16 @@ impl StepReferee<'_> {
         !records.iter().any(|record| record.rtype == "CNAME" || is_marked_other(record))
     }
 
-    /// Whether no record may get the current address.
+    /// Whether no record may get the current address. Behind a transparent proxy, that is only so
+    /// if the state knows the direct connection, or if a hostname would lose its address.
     pub(super) fn must_hold(&self) -> bool {
-        self.connection.has_vpn && !self.home.allows_vpn
+        if !self.connection.has_vpn || self.home.allows_vpn {
+            return false;
+        }
+
+        self.connection.detour == DetourKind::Vpn
+            || self.remembered_steps().iter().any(|step| !step.connection.has_vpn)
+            || self.wishes.iter().any(|wish| self.would_move_to_vpn(&wish.name(), wish))
     }
 
     /// Discovery has its own rules for existing hostnames. It publishes a hostname that has no
@@ -150,7 +157,7 @@ impl StepReferee<'_> {
             Some(&["proxied=true", "proxied=false"])
         } else if self.path.is_discovery() {
             None
-        } else if self.would_move_to_vpn(&name, wish) {
+        } else if self.must_hold() && self.would_move_to_vpn(&name, wish) {
             Some(&["allow_vpn"])
         } else if self.is_of_other_owner(&name, wish) && is_outdated {
             Some(&[])

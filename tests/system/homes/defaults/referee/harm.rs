@@ -3,7 +3,7 @@
 use super::{Findings, Promise, StepReferee};
 use crate::homes::defaults::network::VPN_ADDRESSES;
 use crate::homes::defaults::random_home::{BOTH_TYPES, ProxyOption, Wish};
-use crate::homes::defaults::zone::{Snapshot, has_other_owner, is_marked_other};
+use crate::homes::defaults::zone::{Snapshot, has_mark, has_other_owner, is_marked_other};
 use dynflare_testkit::cloudflare::FakeRecord;
 use dynflare_testkit::home_zones::value;
 use itertools::Itertools as _;
@@ -101,8 +101,7 @@ impl StepReferee<'_> {
 
     /// The machine's previous addresses, if the saved state has seen them.
     fn remembered_addresses(&self, types: &[&str]) -> Vec<&'static str> {
-        let start = self.steps.iter().rposition(|step| step.loses_state).unwrap_or(0);
-        let mut earlier = self.steps[start..].iter().rev().map(|step| step.connection);
+        let mut earlier = self.remembered_steps().iter().rev().map(|step| step.connection);
         let previous = earlier.find(|one| one.changes != self.connection.changes || one.has_vpn);
 
         let Some(previous) = previous.filter(|previous| !previous.has_vpn) else { return vec![] };
@@ -138,7 +137,7 @@ impl StepReferee<'_> {
     fn must_ask_about_proxy(&self, name: &str) -> bool {
         let current = self.current_addresses(self.connection.types());
         let is_site = |record: &FakeRecord| record.proxied && current.contains(&&*record.content);
-        let has_sites = self.before.proxied().next().is_some() || self.before.0.iter().any(is_site);
+        let has_sites = self.before.has_proxied_site() || self.before.0.iter().any(is_site);
 
         let mut others = self.after.direct().filter(|record| record.name != name);
         let is_first = !others.any(|record| current.contains(&&*record.content));
@@ -173,8 +172,9 @@ impl StepReferee<'_> {
             let is_placeholder = ["PLACEHOLDER", "LAN"].map(value).contains(&&*record.content);
             types.contains(&&*record.rtype)
                 && !(is_placeholder || is_of_vpn(record) || has_other_owner(record))
+                && (has_mark(record) || !self.path.is_discovery())
         };
-        self.must_hold() && self.before.of(name).iter().any(is_replaced)
+        self.before.of(name).iter().any(is_replaced)
     }
 
     /// Whether a listed type only has records with the mark `dynflare:other`.
