@@ -67,13 +67,11 @@ const DETOURS: [Detour; 12] = [
 ];
 
 /// A notification target needs no request to the provider, and has no question.
-const NOTIFICATION_DETOURS: [Detour; 8] = [
+const NOTIFICATION_DETOURS: [Detour; 6] = [
     Detour::Back,
     Detour::Reload,
     Detour::DoubleClick,
     Detour::EndedLogin,
-    Detour::ChangedServer,
-    Detour::ChangedServer,
     Detour::ChangedServer,
     Detour::NewStart,
 ];
@@ -118,6 +116,16 @@ async fn run(task: &Task, seed: u64, detours: usize) -> Run {
     Run { result: ending.map(|()| home.snapshot()), transcript: tab.transcript }
 }
 
+fn draw_detour(task: &Task, tab: &BrowserTab, random: &mut Random) -> Option<Detour> {
+    let possible: &[Detour] = match task.goal {
+        // The right server would end this task at once.
+        Goal::Notify { .. } if tab.is_at_start() => return Some(Detour::ChangedServer),
+        Goal::Notify { .. } => &NOTIFICATION_DETOURS,
+        _ => &DETOURS,
+    };
+    random.chance(2, 3).then(|| task::pick(random, possible))
+}
+
 async fn walk(
     task: &Task,
     seed: u64,
@@ -127,8 +135,6 @@ async fn walk(
 ) -> Result<(), String> {
     let random = &mut Random::new(!seed);
     let mut user = User::new(task, seed);
-    let possible: &[Detour] =
-        if matches!(task.goal, Goal::Notify { .. }) { &NOTIFICATION_DETOURS } else { &DETOURS };
 
     for _ in 0..MOST_MOVES {
         if tab.page().result.is_some() {
@@ -141,10 +147,9 @@ async fn walk(
             home.restore_permissions();
         }
 
-        let mut detour = None;
-        if detours > 0 && random.chance(2, 3) {
+        let detour = if detours > 0 { draw_detour(task, tab, random) } else { None };
+        if detour.is_some() {
             detours -= 1;
-            detour = Some(task::pick(random, possible));
         }
         tab.note(&detour.map_or_default(|detour| format!("({detour:?})")));
 

@@ -61,7 +61,7 @@ fn consent(tab: &BrowserTab) -> String {
 
 #[dynflare_testkit::test]
 async fn a_detour_changes_nothing() {
-    compare_runs(36..42, Resolver::Avoided).await;
+    compare_runs(5..11, Resolver::Avoided).await;
 }
 
 #[dynflare_testkit::test]
