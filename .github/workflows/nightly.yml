@@ -62,7 +62,7 @@ jobs:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with:
           persist-credentials: false
-      - name: run all tests at their full length
+      - name: run all tests at their full length, including the one under Wine
         run: .github/in-container.sh env DYNFLARE_TEST_LONG=true PROPTEST_RNG_SEED="$GITHUB_RUN_NUMBER" .ci/run
 
   kubernetes-node:

@@ -2,6 +2,8 @@
 //!
 //! Wine has no accounts, enforces no access list, and does not restart a service after a crash.
 //! `.github/windows-service.ps1` tests those on Windows.
+//!
+//! `cargo xtask test` only runs this test in a long run, because its build is slow.
 
 mod certificates;
 mod wine;

@@ -4,6 +4,9 @@
 //! If something cannot be installed (no root, no apt), the tests that need it are listed and
 //! skipped. With `CI=true`, this is a failure. The output ends with the reasons of all failures,
 //! because CI may only show its end.
+//!
+//! Building the program for Windows takes many minutes, and only serves the test under Wine. So
+//! only a long run has that test, and a usual one checks that the program compiles.
 
 #[path = "../../testkit/src/requirements/debian.rs"]
 #[expect(unreachable_pub, reason = "the testkit exports the same file")]
@@ -22,6 +25,7 @@ mod suites;
 use crate::command::is_installed;
 use crate::cross::without_package_variables;
 use crate::files::root;
+use length::is_long_run;
 use output::{read_output, show_output};
 use packages::PackageInstaller;
 use std::path::PathBuf;
@@ -38,15 +42,18 @@ const DENY: &[&str] =
 /// Builds the tests of all suites. The pattern also selects the system tests.
 const BUILD: &[&str] = &["test", "--workspace", "--no-run", "--lib", "--bins", "--test=*"];
 
-/// Builds the program for the test under Wine, if this machine can.
+/// Builds or checks the program for Windows, if this machine can.
 const WINDOWS_BUILD: &str = "tests/system/install/windows/build.sh";
 
 /// The packages that can replace a part of the C compiler.
 const BUILD_PACKAGES: [&str; 2] = ["binutils", "g++"];
 
+/// The packages that only the test under Wine needs.
+const WINE_PACKAGES: [&str; 3] = ["wine", "wine64", "wine64-preloader"];
+
 /// Installs what the tests need; the error names what could not be installed.
 pub(crate) fn install() -> Result<(), String> {
-    let mut missing = install_all(PackageInstaller::after_question());
+    let mut missing = install_all(PackageInstaller::after_question(|_| true));
     // The tests have no network, in which cargo could download the crates for Windows.
     missing.extend(show_output(build_command(WINDOWS_BUILD).arg("--fetch")).err());
 
@@ -60,7 +67,9 @@ fn install_all(installer: PackageInstaller) -> Vec<String> {
 
 /// Runs everything; the error names what failed.
 pub(crate) fn run() -> Result<(), String> {
-    let installer = PackageInstaller::after_question();
+    let installer = PackageInstaller::after_question(|package| {
+        is_long_run() || !WINE_PACKAGES.contains(&package)
+    });
     let mut report = Report::default();
 
     // Installing and downloading mostly wait, so the build runs at the same time. Its compiler must
@@ -80,7 +89,14 @@ pub(crate) fn run() -> Result<(), String> {
             build_command("tests/system/install/small-program.sh").arg(target_folder()),
         );
     }
-    report.check("program for Windows", build_command(WINDOWS_BUILD).arg(target_folder()));
+
+    let mut windows_build = build_command(WINDOWS_BUILD);
+    windows_build.arg(target_folder());
+    if !is_long_run() {
+        windows_build.arg("--check");
+    }
+    report.check("program for Windows", &mut windows_build);
+
     if downloads::cargo_deny().exists() {
         report.check("dependencies", Command::new(downloads::cargo_deny()).args(DENY));
     }

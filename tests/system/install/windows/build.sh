@@ -1,6 +1,9 @@
 #!/bin/sh
-# Builds the program for Windows, and prints its path. The argument is the target folder, or `--fetch` to only download the
-# crates. On a machine that cannot build it, this does nothing.
+# Builds the program for Windows. On a machine that cannot build it, this does nothing.
+#
+#   build.sh TARGET_FOLDER           builds the program, and prints its path
+#   build.sh TARGET_FOLDER --check   only checks that it compiles
+#   build.sh --fetch                 only downloads the crates
 #
 # It needs no rustup, because it compiles the standard library, with the compiler that `cargo xtask install` downloads for that.
 set -eu
@@ -23,7 +26,13 @@ if [ "$1" = --fetch ]; then
     exec "$rust/bin/cargo" fetch $options
 fi
 
+export IS_COMPILER_WRAPPER=true RUSTC_WORKSPACE_WRAPPER="$(realpath "$0")"
+options="$options --ignore-rust-version --bin dynflare"
+
+if [ "${2:-}" = --check ]; then
+    exec "$rust/bin/cargo" check $options --target-dir "$1/tmp/windows"
+fi
+
 # Without symbols, the program has less than half the size.
-IS_COMPILER_WRAPPER=true RUSTC_WORKSPACE_WRAPPER=$(realpath "$0") "$rust/bin/cargo" rustc $options --ignore-rust-version \
-    --bin dynflare --target-dir "$1/tmp/windows" -- -Cstrip=symbols
+"$rust/bin/cargo" rustc $options --target-dir "$1/tmp/windows" -- -Cstrip=symbols
 echo "$1/tmp/windows/x86_64-pc-windows-gnu/debug/dynflare.exe"

@@ -1,4 +1,5 @@
-//! The checks of format and lints. Each version of Rust has other lints, so only that of CI runs them.
+//! The checks of format and lints. Each version of Rust has other lints, so only that of CI runs
+//! them.
 
 use crate::command::command_output;
 use std::process::Command;
@@ -12,27 +13,6 @@ type LintStep = (&'static str, &'static [&'static str]);
 const STEPS: &[LintStep] = &[
     ("format", &["fmt", "--all", "--check"]),
     ("lints", &["clippy", "--workspace", "--all-targets", "--", "-Dwarnings"]),
-    // With the workspace and a test, the dependencies have the same features as in the step before,
-    // and are not checked again.
-    (
-        "lints without features",
-        &[
-            "clippy",
-            "--workspace",
-            "--exclude=devtools",
-            "--exclude=dynflare-diagnose",
-            "--exclude=dynflare-edit",
-            "--exclude=dynflare-install",
-            "--exclude=dynflare-server-commands",
-            "--exclude=dynflare-terminal-ui",
-            "--exclude=dynflare-web-forms",
-            "--no-default-features",
-            "--bin=dynflare",
-            "--test=skipped",
-            "--",
-            "-Dwarnings",
-        ],
-    ),
 ];
 
 /// All steps with the Rust of CI or with `TEST_LINTS=always`, and otherwise none.

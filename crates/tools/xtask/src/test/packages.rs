@@ -16,17 +16,19 @@ const WITHOUT_SERVICES: &str = include_str!("without-services.sh");
 #[derive(Clone, Copy)]
 pub(super) struct PackageInstaller {
     may_call_apt: bool,
+    /// Whether the tests that will run need a package.
+    is_needed: fn(&str) -> bool,
 }
 
 impl PackageInstaller {
     /// At a terminal, asks whether the missing packages may be installed.
-    pub(super) fn after_question() -> Self {
-        let missing = missing_packages(|_| true);
+    pub(super) fn after_question(is_needed: fn(&str) -> bool) -> Self {
+        let missing = missing_packages(is_needed);
         if missing.is_empty() || !is_installed("apt-get") {
-            return Self { may_call_apt: false };
+            return Self { may_call_apt: false, is_needed };
         }
         if !std::io::stdin().is_terminal() {
-            return Self { may_call_apt: true };
+            return Self { may_call_apt: true, is_needed };
         }
 
         eprint!(
@@ -36,12 +38,14 @@ impl PackageInstaller {
              Without the packages, their tests are skipped. Install them? [y/N] ",
             missing.join(" ")
         );
-        Self { may_call_apt: is_yes(std::io::stdin().lock()) }
+        Self { may_call_apt: is_yes(std::io::stdin().lock()), is_needed }
     }
 
     /// Installs the wanted packages that are missing, and returns what still cannot run.
     pub(super) fn install(self, is_wanted: fn(&str) -> bool) -> Vec<String> {
-        let packages = missing_packages(is_wanted);
+        let is_selected = |package: &str| (self.is_needed)(package) && is_wanted(package);
+
+        let packages = missing_packages(is_selected);
         if self.may_call_apt && !packages.is_empty() {
             println!("== installing {}", packages.join(" "));
             let install = [
@@ -58,14 +62,14 @@ impl PackageInstaller {
                 && succeeds("sh", &[&install[..], &packages].concat());
         }
 
-        missing_packages(is_wanted)
+        missing_packages(is_selected)
             .iter()
             .map(|package| format!("the tests that need {package} (apt-get install {package})"))
             .collect()
     }
 }
 
-fn missing_packages(is_wanted: fn(&str) -> bool) -> Vec<&'static str> {
+fn missing_packages(is_wanted: impl Fn(&str) -> bool) -> Vec<&'static str> {
     let missing = PROGRAMS.iter().chain(FILES).filter(|(path, _)| !Path::new(path).exists());
     let mut packages: Vec<&str> = missing.map(|(_, package)| *package).collect();
 

@@ -53,6 +53,9 @@ impl TestSuite {
         if std::env::var_os("DYNFLARE_SPECS").is_some() {
             suite.filters.push("--include-ignored");
         }
+        if !is_long_run() {
+            suite.filters.push("--skip=install::windows::");
+        }
         suite
     }
 
