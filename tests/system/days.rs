@@ -44,7 +44,7 @@ pub(crate) fn variable(name: &str) -> Option<String> {
 }
 
 fn seeds() -> Range<u64> {
-    selected_seeds().unwrap_or(length(0..2, 0..50))
+    selected_seeds().unwrap_or(length(0..1, 0..50))
 }
 
 /// The range in `DYNFLARE_TEST_SEEDS`, if that is set.

@@ -36,9 +36,10 @@ mod skipped;
 use super::accounts::{Account, DUCK_DNS, NO_IP, Name};
 use super::home::config::HomeConfig;
 use super::program::Operation;
-use super::seeds;
+use super::selected_seeds;
 use super::suite::{Day, run_scripted, run_seeds};
 use super::timeline::DayOutcome;
+use dynflare_testkit::length::length;
 use pace::FamilyDay;
 use referee::FamilyReferee;
 use script::{FamilyScript, ipv4, ipv6};
@@ -48,7 +49,8 @@ const INWX: Name = Name { account: Account::Inwx, label: "home" };
 
 #[test]
 fn the_program_keeps_its_promises_in_random_days_with_both_families() {
-    run_seeds("families", seeds(), |day| {
+    // These days have found faults, so a usual run has more of them than of the other suites.
+    run_seeds("families", selected_seeds().unwrap_or(length(0..2, 0..50)), |day| {
         let script = FamilyScript::new(day.seed);
         run_day(day, &script.config, |home| {
             for (steps, duration) in &script.episodes {

@@ -102,7 +102,8 @@ fn mixed_day(seed: u64) -> Vec<Step> {
 
 #[test]
 fn all_promises_hold_with_short_drops_power_cuts_tasks_and_two_cron_lines() {
-    run_seeds("mixed", selected_seeds().unwrap_or(length(0..1, 0..6)), |day| {
+    // Seed 1 has IPv6 at Cloudflare, and has found a fault with the late results of an outage.
+    run_seeds("mixed", selected_seeds().unwrap_or(length(1..2, 0..6)), |day| {
         let hostnames = if day.seed % 2 == 0 { Hostnames::Ipv4 } else { Hostnames::DualStack };
         let settings = format!("update_unlisted = true\n{}", messages::PHONE);
         let mut config = history::config(hostnames, &settings);

@@ -5,10 +5,9 @@ use super::owner::{ZoneOwner, yes_without_default};
 use crate::support::configured_user::assert_says;
 use dynflare_core::pacing::random::Random;
 use dynflare_testkit::home_zones::{ZONES, full_name, value};
+use dynflare_testkit::length::length;
 use dynflare_testkit::ordinary_homes::{LAN_LABEL, OrdinaryHome};
 use itertools::Itertools;
-
-const SAMPLE_SIZE: usize = 30;
 
 /// The user accepts each default, agrees to replace an address, and says yes if there is no default.
 /// The exception is the question that would bypass the proxy.
@@ -27,7 +26,7 @@ pub(super) fn sample() -> impl Iterator<Item = OrdinaryHome> {
         let mut random = Random::new(seed);
         OrdinaryHome::generate(&mut |bound| random.below(bound))
     });
-    homes.filter(|home| !home.is_behind_cgnat).take(SAMPLE_SIZE)
+    homes.filter(|home| !home.is_behind_cgnat).take(length(10, 30))
 }
 
 async fn owner_of(home: &OrdinaryHome) -> Option<ZoneOwner> {
