@@ -75,6 +75,10 @@ async fn the_service_starts_reloads_recovers_from_failures_and_stops() {
         machine.run_checked(&["ls", "/var/lib/dynflare/"]).contains("memory.json")
     });
 
+    // With an arena for each thread, a large configuration would outgrow `MemoryMax`.
+    let variables = machine.run_checked(&["cat", &format!("/proc/{first}/environ")]);
+    assert!(variables.split('\0').any(|one| one == "MALLOC_ARENA_MAX=1"), "{variables}");
+
     // The watchdog restarts a process that hangs.
     machine.run_checked(&["kill", "-STOP", &first]);
     machine.wait_for_property(UNIT, "NRestarts", "1");

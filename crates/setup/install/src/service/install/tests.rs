@@ -25,12 +25,20 @@ fn a_released_definition_is_not_taken_for_one_that_the_user_wrote() {
 #[test]
 fn the_released_definitions_are_up_to_date() {
     for (kind, program, released) in [
-        (DeploymentKind::Systemd, PROGRAM, RELEASED_UNIT),
         (DeploymentKind::Procd, "/usr/bin/dynflare", include_str!("tests/0.8.0/procd")),
         (DeploymentKind::Launchd, PROGRAM, include_str!("tests/0.8.0/launchd.plist")),
     ] {
         assert_eq!(definition(kind, program), released, "{kind}");
     }
+}
+
+#[test]
+fn the_released_unit_only_lacks_the_limit_on_memory_arenas() {
+    let added = "# Without this variable, glibc keeps freed memory separately for each thread \
+                 (mallopt(3)).\nEnvironment=MALLOC_ARENA_MAX=1\n";
+    let expected = RELEASED_UNIT.replace("MemoryMax=", &format!("{added}MemoryMax="));
+
+    assert_eq!(definition(DeploymentKind::Systemd, PROGRAM), expected);
 }
 
 #[test]
