@@ -4,16 +4,16 @@
 //! With `--nocapture`, the test prints all messages, so that two builds can be compared.
 
 use super::accounts::{Account, HOME, NAS};
-use super::clock::{Time, format_time};
+use super::clock::{MINUTE, Time, format_time};
 use super::faults::FaultKind;
 use super::home::config::{HomeConfig, NameConfig};
 use super::home::home_address;
 use super::home::lookups::LookupServices;
 use super::inbox::Inbox;
-use super::labs::DayLabs;
+use super::labs::{DayLabs, new_lab};
 use super::program::{Operation, TestedProgram};
 use super::servers::WebService;
-use super::step::Step::{self, Block, BriefFault, Restart, Skip, Stop, Unblock, Wait};
+use super::step::Step::{self, Block, BriefFault, CheckNow, Restart, Skip, Stop, Unblock, Wait};
 use super::suite::Day;
 use dynflare_core::address::Family;
 use dynflare_testkit::length::length;
@@ -259,4 +259,33 @@ fn people_get_only_true_alarms_and_one_message_when_an_incident_ends() {
         }
     }
     assert!(differences.is_empty(), "{}", differences.join("\n"));
+}
+
+/// The connection returns with a new address while the provider fails for this many minutes.
+/// Returns how much later the phone gets an alarm about that. `None` if the test is skipped.
+fn delays_of_alarms_after_reconnect(minutes: u64) -> Option<Vec<Time>> {
+    let (program, lab) = (&TestedProgram::new()?, &new_lab()?);
+    let name = format!("reconnect-{minutes}");
+    let day = Day { program, lab, seed: 0, operation: Operation::Daemon, name };
+
+    // The check stands for the event of the router or the interface.
+    let mut steps = vec![Block(INTERNET), CheckNow, Wait(3), NEW_ADDRESS];
+    steps.extend([BriefFault(FaultKind::Error(502), minutes), Unblock, CheckNow]);
+    let reconnect = (4 + 3) * MINUTE;
+
+    let mut messages = run_day(&day, &steps).0;
+    messages.retain(|(_, message)| target_of(message) == "phone" && word(message) == "provider!");
+    Some(messages.iter().map(|(at, _)| at - reconnect).collect())
+}
+
+#[test]
+fn the_first_regular_check_after_a_reconnect_reports_an_unpublished_address() {
+    let Some(delays) = delays_of_alarms_after_reconnect(15) else { return };
+    assert!(matches!(delays[..], [delay] if delay < 5 * MINUTE), "{delays:?}");
+}
+
+#[test]
+fn a_brief_failure_of_the_provider_after_a_reconnect_causes_no_further_alarm() {
+    let Some(delays) = delays_of_alarms_after_reconnect(3) else { return };
+    assert!(delays.is_empty(), "{delays:?}");
 }

@@ -13,7 +13,10 @@ use core::time::Duration;
 
 /// How long a record must be outdated before a temporary failure causes a further alarm. A
 /// connection often returns with a new address, and the first attempt may still fail.
-const ALARM_DELAY: Duration = Duration::from_mins(5);
+///
+/// Only a check can raise the alarm, so this is shorter than the time between two regular checks.
+/// By default, they are at least 261 seconds apart.
+const ALARM_DELAY: Duration = Duration::from_mins(4);
 
 /// What a failing A or AAAA record contains.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
