@@ -1,6 +1,7 @@
 //! A server that the user runs, such as ntfy. It only accepts one token, and keeps what it gets.
 
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
+use hyper::header::HeaderValue;
 use std::sync::{Arc, Mutex};
 
 pub(crate) struct TokenServer {
@@ -15,7 +16,7 @@ impl TokenServer {
 
         let server = TestHttpServer::http(handler(move |request| {
             // The debug format of a header would hide a sensitive value.
-            let values = request.headers().values().map(|value| value.as_bytes());
+            let values = request.headers().values().map(HeaderValue::as_bytes);
             let parts = values.chain([&request.body()[..]]).collect::<Vec<_>>().join(&b' ');
             let text = format!("{} {}\n", request.uri(), String::from_utf8_lossy(&parts));
 

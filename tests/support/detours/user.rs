@@ -41,8 +41,8 @@ impl<'t> User<'t> {
         Some((form, button))
     }
 
-    /// Names a server in the form for a notification target. For the right one, the user leaves each
-    /// secret empty that the page offers to keep.
+    /// Names a server in the form for a notification target. For the right one, the user leaves
+    /// each secret empty that the page offers to keep.
     pub(super) fn name_server(
         &self,
         form: &mut Form,
