@@ -201,5 +201,5 @@ async fn traefik_shows_its_routers_to_dynflare_and_publishes_nothing_else() {
     host.wait_for_record("file", "11.22.33.44");
     let routers = ask_as_neighbour(&host, "/api/http/routers");
     assert!(routers.contains("site@file") && !routers.contains("@docker"), "{routers}");
-    assert!(host.cloudflare.contents("example.org", "private.example.org", "A").is_empty());
+    assert_eq!(host.cloudflare.contents("example.org", "private.example.org", "A"), [""; 0]);
 }

@@ -13,6 +13,7 @@ use dynflare_core::quorum::uplink::detour::Detour;
 use dynflare_core::quorum::uplink::new_vpn::VpnVerdict;
 use dynflare_engine::event::RecordEvent;
 use dynflare_engine::round::RoundMode;
+use dynflare_messages::step::uses_variables;
 
 /// Writes `allow_vpn` into the draft if a person can be asked for it, and returns whether it has.
 /// Fails if a detour keeps the planned records from their address otherwise.
@@ -70,10 +71,12 @@ pub(super) fn offer_or_refuse(
         Err(error) if edit.is_left_to_checks => Err(error.with_line(
             "to save that setting, repeat this command with the variable `DYNFLARE_ALLOW_VPN=true`",
         )),
-        Err(error) if edit.draft.is_new() || edit.draft.is_for_browser => Err(error.with_line(
-            "instead of that setting, you can start Dynflare with the variable \
-             `DYNFLARE_ALLOW_VPN=true`",
-        )),
+        Err(error) if (edit.draft.is_new() || edit.draft.is_for_browser) && !uses_variables() => {
+            Err(error.with_line(
+                "instead of that setting, you can start Dynflare with the variable \
+                 `DYNFLARE_ALLOW_VPN=true`",
+            ))
+        }
         Err(error) => Err(error),
     }
 }
