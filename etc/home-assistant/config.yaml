@@ -1,5 +1,5 @@
 name: Dynflare
-version: "0.16.0"
+version: "0.17.0"
 slug: dynflare
 description: Updates your DNS records when your IP address changes
 url: https://github.com/dynflare/dynflare

@@ -2,7 +2,7 @@
 class Dynflare < Formula
   desc "Dynamic DNS client that checks your IP address with several services"
   homepage "https://github.com/dynflare/dynflare"
-  url "https://github.com/dynflare/dynflare.git", tag: "v0.16.0"
+  url "https://github.com/dynflare/dynflare.git", tag: "v0.17.0"
   license "MIT"
 
   depends_on "rust" => :build

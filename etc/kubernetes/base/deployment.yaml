@@ -40,7 +40,7 @@ spec:
         - name: dynflare
           # Build the image, push it to your registry, and enter the name of your image here:
           # https://github.com/dynflare/dynflare/blob/main/docs/guide/installation.md#container-image
-          image: ghcr.io/dynflare/dynflare:0.16
+          image: ghcr.io/dynflare/dynflare:0.17
           args: ["run"]
           securityContext:
             allowPrivilegeEscalation: false
