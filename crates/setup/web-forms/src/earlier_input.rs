@@ -56,13 +56,13 @@ impl EarlierInput {
     /// same provider, account and server as in `form`.
     pub(crate) fn secret(&self, form: &FormData, field: &str) -> Option<&str> {
         for earlier in self.0.iter().filter(|earlier| receiver(earlier) == receiver(form)) {
-            if has_other_server(form, earlier, field) {
-                continue;
-            }
+            let has_same_server = !has_other_server(form, earlier, field);
+
+            // An even older value does not stand in, because the user has replaced it.
             if has_answer(earlier, field) {
-                return Some(earlier.text(field));
+                return has_same_server.then(|| earlier.text(field));
             }
-            if earlier.text(&checkbox_of(field)) == "false" {
+            if has_same_server && earlier.text(&checkbox_of(field)) == "false" {
                 return None;
             }
         }
@@ -154,22 +154,6 @@ fn marker_name(subject: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::notification_fields;
-    use dynflare_edit::providers::{self, asked_fields};
-    use dynflare_provider::registry::FieldVisibility;
-    use itertools::Itertools as _;
-
-    /// The fields that name no server. A region only chooses among the provider's own. A new field
-    /// belongs either here or in [`SERVER_KEYS`].
-    const OTHER_KEYS: &str = "\
-        access_key access_key_id access_key_secret access_token account account_id account_name \
-        api_id api_key api_password api_secret api_user application_credential_id \
-        application_key application_secret auth_id chat_id client_id client_ip client_secret \
-        client_token consumer_key customer_number email fingerprint folder_id from iam_token key \
-        key_id login master_id password project_id record region resource_group room_id secret \
-        secret_access_key secret_api_key secret_id secret_key security_token service_account_key \
-        session_token sub_auth_id sub_auth_user subscription_id tenancy_ocid tenant_id to token \
-        token_id totp_secret tunnel user user_id user_key user_ocid username";
 
     /// Submits the forms, and returns the last one with its kept secrets.
     fn submit(forms: &[&str]) -> FormData {
@@ -180,45 +164,6 @@ mod tests {
             input.note(&mut form);
         }
         form
-    }
-
-    /// The keys of each form for an account or a notification target, and which ones are secret.
-    fn all_forms() -> Vec<Vec<(&'static str, bool)>> {
-        let mut forms = Vec::new();
-        for info in providers::all() {
-            let fields = asked_fields(info).map(|field| (field.key, field.visibility));
-            forms.push(fields.collect_vec());
-        }
-        for kind in notification_fields::kinds() {
-            let fields = notification_fields::fields(kind);
-            forms.push(fields.map(|field| (field.key, field.kind.visibility())).collect_vec());
-        }
-
-        let with_flag = |(key, visibility)| (key, visibility == FieldVisibility::Secret);
-        forms.into_iter().map(|fields| fields.into_iter().map(with_flag).collect()).collect()
-    }
-
-    #[test]
-    fn every_field_that_names_a_server_drops_the_kept_secrets_and_no_other_does() {
-        let mut wrong = Vec::new();
-        for fields in all_forms() {
-            let secrets = fields.iter().filter(|(_, is_secret)| *is_secret);
-            let pairs = secrets.cartesian_product(&fields).filter(|(one, other)| one != other);
-
-            for (&(secret, _), &(key, _)) in pairs {
-                let form = submit(&[
-                    &format!("0.{key}=https://a.example/x&0.{secret}=first"),
-                    &format!("0.{key}=https://b.example/x&0.{secret}=&kept.0.{secret}=true"),
-                ]);
-
-                let is_kept = form.text(&format!("0.{secret}")) == "first";
-                assert_eq!(check_kept_secrets(&form, "0.").is_ok(), is_kept, "{key}");
-                if is_kept != OTHER_KEYS.split(' ').any(|other| other == key) {
-                    wrong.push(key);
-                }
-            }
-        }
-        assert_eq!(wrong.into_iter().sorted().dedup().collect_vec(), [""; 0]);
     }
 
     #[test]
@@ -239,6 +184,19 @@ mod tests {
             let form = submit(&[&format!("{first}&token=first"), &second]);
             assert_eq!(form.text("token") == "first", is_kept, "{first}, then {second}");
         }
+    }
+
+    #[test]
+    fn a_secret_returns_with_its_server_unless_the_user_has_replaced_it() {
+        let first = "server=a.example&token=first";
+        let again = "server=a.example&token=&kept.token=true";
+
+        let form = submit(&[first, "server=typo.example&token=&kept.token=true", again]);
+        assert_eq!(form.text("token"), "first");
+
+        let form = submit(&[first, "server=typo.example&token=second", again]);
+        assert_eq!(form.text("token"), "");
+        assert!(check_kept_secrets(&form, "").is_err());
     }
 
     #[test]

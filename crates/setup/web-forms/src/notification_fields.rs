@@ -24,7 +24,7 @@ const ONLY_PROBLEMS: &str = "only_problems";
 const PROBLEM_EVENTS: [&str; 4] = ["failing", "recovered", "refused", "config"];
 
 /// The kinds that the form offers. A program can only be set up in the configuration file.
-pub(crate) fn kinds() -> impl Iterator<Item = &'static ChannelKind> {
+fn kinds() -> impl Iterator<Item = &'static ChannelKind> {
     KINDS.iter().filter(|kind| !matches!(kind.transport, ChannelTransport::Program))
 }
 
@@ -33,7 +33,7 @@ fn is_required(field: &ChannelField) -> bool {
 }
 
 /// The fields of a kind: the required ones first.
-pub(crate) fn fields(kind: &'static ChannelKind) -> impl Iterator<Item = &'static ChannelField> {
+fn fields(kind: &'static ChannelKind) -> impl Iterator<Item = &'static ChannelField> {
     // The other optional fields have good defaults.
     let optional: &[&str] = match kind.name {
         "mail" | "mqtt" => &["username", "password"],
@@ -280,10 +280,67 @@ fn refusal(cause: &str) -> EditError {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::earlier_input::EarlierInput;
     use crate::form::FormData;
     use dynflare_config::SecretsToRead;
     use dynflare_config::{ConfigArguments, Environment};
     use dynflare_edit::draft::ConfigDraft;
+    use dynflare_edit::providers::{self, asked_fields};
+    use itertools::Itertools as _;
+
+    /// The fields that name no server. A region only chooses among the provider's own. A new field
+    /// belongs either here or in `SERVER_KEYS`.
+    const OTHER_KEYS: &str = "\
+        access_key access_key_id access_key_secret access_token account account_id account_name \
+        api_id api_key api_password api_secret api_user application_credential_id \
+        application_key application_secret auth_id chat_id client_id client_ip client_secret \
+        client_token consumer_key customer_number email fingerprint folder_id from iam_token key \
+        key_id login master_id password project_id record region resource_group room_id secret \
+        secret_access_key secret_api_key secret_id secret_key security_token service_account_key \
+        session_token sub_auth_id sub_auth_user subscription_id tenancy_ocid tenant_id to token \
+        token_id totp_secret tunnel user user_id user_key user_ocid username";
+
+    /// The keys of each form for an account or a notification target, and which ones are secret.
+    fn all_forms() -> Vec<Vec<(&'static str, bool)>> {
+        let mut forms = Vec::new();
+        for info in providers::all() {
+            let fields = asked_fields(info).map(|field| (field.key, field.visibility));
+            forms.push(fields.collect_vec());
+        }
+        for kind in kinds() {
+            forms
+                .push(fields(kind).map(|field| (field.key, field.kind.visibility())).collect_vec());
+        }
+
+        let with_flag = |(key, visibility)| (key, visibility == FieldVisibility::Secret);
+        forms.into_iter().map(|fields| fields.into_iter().map(with_flag).collect()).collect()
+    }
+
+    #[test]
+    fn every_field_that_names_a_server_drops_the_kept_secrets_and_no_other_does() {
+        let mut wrong = Vec::new();
+        for fields in all_forms() {
+            let secrets = fields.iter().filter(|(_, is_secret)| *is_secret);
+            let pairs = secrets.cartesian_product(&fields).filter(|(one, other)| one != other);
+
+            for (&(secret, _), &(key, _)) in pairs {
+                let first = format!("0.{key}=https://a.example/x&0.{secret}=first");
+                let second =
+                    format!("0.{key}=https://b.example/x&0.{secret}=&kept.0.{secret}=true");
+                let mut input = EarlierInput::default();
+                input.note(&mut FormData::parse(&first));
+                let mut form = FormData::parse(&second);
+                input.note(&mut form);
+
+                let is_kept = form.text(&format!("0.{secret}")) == "first";
+                assert_eq!(check_kept_secrets(&form, "0.").is_ok(), is_kept, "{key}");
+                if is_kept != OTHER_KEYS.split(' ').any(|other| other == key) {
+                    wrong.push(key);
+                }
+            }
+        }
+        assert_eq!(wrong.into_iter().sorted().dedup().collect_vec(), [""; 0]);
+    }
 
     /// An acceptable value for every field of the form.
     fn example(key: &str) -> &'static str {
