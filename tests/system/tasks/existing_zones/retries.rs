@@ -4,6 +4,7 @@
 use super::answers::{OPEN_OFFER, at_terminal};
 use super::open_offer::NOTHING_TICKED;
 use super::owner::{ZoneOwner, default_answers};
+use crate::support::visitor::Response;
 use dynflare_testkit::cloudflare::ScriptedFailure;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use std::sync::Arc;
@@ -12,6 +13,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 const OUTDATED: &str = "@=OLD4 @.net=OLD4 mail=OLD4";
 
 const TYPED: &str = "guided=true&names=example.org";
+
+/// What a browser sends from the form below an error. Its hidden fields continue the task.
+fn retry_of(failed: &Response) -> String {
+    format!("{TYPED}&{}", default_answers(failed))
+}
 
 /// Cloudflare accepts one write in `example.org`, and then no further one, not even to undo it.
 struct Outage {
@@ -51,7 +57,7 @@ impl Outage {
 }
 
 #[dynflare_testkit::test]
-async fn the_web_ui_offers_the_accepted_hostnames_again_with_their_ticks() {
+async fn the_web_ui_keeps_the_ticks_for_a_retry_but_not_for_a_new_start() {
     for keeps_form in [true, false] {
         let owner = ZoneOwner::new(OUTDATED).await;
         let outage = Outage::start(&owner).await;
@@ -66,40 +72,50 @@ async fn the_web_ui_offers_the_accepted_hostnames_again_with_their_ticks() {
         assert_eq!(owner.zone(), "@=4 @.net=OLD4 mail=4");
         outage.end();
 
-        let hidden = if keeps_form { default_answers(&page) } else { String::new() };
-        page = visitor.submit(&page, "/add", &format!("{TYPED}&{hidden}")).await;
+        let answers = if keeps_form { retry_of(&page) } else { TYPED.to_owned() };
+        page = visitor.submit(&page, "/add", &answers).await;
         while page.body.contains("action=\"confirm\"") {
             page = visitor.submit(&page, "/confirm", &default_answers(&page)).await;
         }
         page.shows(&["Added "]);
-        assert_eq!(owner.zone(), "@=4 @.net=4 mail=4");
-        assert!(owner.config().contains("cloudflare:example.net:A:"), "{}", owner.config());
+
+        let zone = if keeps_form { "@=4 @.net=4 mail=4" } else { "@=4 @.net=OLD4 mail=4" };
+        assert_eq!(owner.zone(), zone);
+        let config = owner.config();
+        assert_eq!(config.contains("cloudflare:example.net:A:"), keeps_form, "{config}");
     }
 }
 
 #[dynflare_testkit::test]
 async fn the_web_ui_keeps_none_of_them_and_a_tick_that_was_changed_after_going_back() {
-    let owner = ZoneOwner::new(OUTDATED).await;
-    let (_daemon, mut visitor, first) = owner.open_web_ui().await;
-    let offer = visitor.submit(&first, "/add", TYPED).await;
-    let answers = default_answers(&offer);
+    for (choices, zone) in [
+        (&["update=none"][..], "@=4 @.net=OLD4 mail=OLD4"),
+        (&["update=none", "update=ticked&also=example.net"], "@=4 @.net=4 mail=OLD4"),
+    ] {
+        let owner = ZoneOwner::new(OUTDATED).await;
+        let (_daemon, mut visitor, first) = owner.open_web_ui().await;
+        let offer = visitor.submit(&first, "/add", TYPED).await;
 
-    let cloudflare = &owner.lab.cloudflare;
-    cloudflare.fail_all(Some(ScriptedFailure::html(502, "Bad Gateway")));
-    let failed = visitor.submit(&offer, "/confirm", &format!("{answers}&update=none")).await;
-    cloudflare.fail_all(None);
-    let again = visitor.submit(&failed, "/add", TYPED).await;
-    assert!(!again.body.contains("Update the ticked ones"), "{}", again.body);
-    assert!(!again.body.contains(NOTHING_TICKED));
+        // After each failure, the user goes back to the offer.
+        let cloudflare = &owner.lab.cloudflare;
+        cloudflare.fail_all(Some(ScriptedFailure::html(502, "Bad Gateway")));
+        let mut retry = String::new();
+        for choice in choices {
+            let answers = format!("{}&{choice}", default_answers(&offer));
+            let failed = visitor.submit(&offer, "/confirm", &answers).await;
+            failed.shows(&["still apply"]);
+            retry = retry_of(&failed);
+        }
 
-    cloudflare.fail_all(Some(ScriptedFailure::html(502, "Bad Gateway")));
-    let answers = default_answers(&again);
-    visitor.submit(&again, "/confirm", &answers).await;
-    let failed = visitor.submit(&again, "/confirm", &format!("{answers}&also=example.net")).await;
-
-    cloudflare.fail_all(None);
-    let ticks = default_answers(&visitor.submit(&failed, "/add", TYPED).await);
-    assert!(ticks.contains("also=example.net") && !ticks.contains("also=mail"), "{ticks}");
+        cloudflare.fail_all(None);
+        let mut page = visitor.submit(&offer, "/add", &retry).await;
+        while page.body.contains("action=\"confirm\"") {
+            assert!(!page.body.contains(NOTHING_TICKED));
+            page = visitor.submit(&page, "/confirm", &default_answers(&page)).await;
+        }
+        page.shows(&["Added "]);
+        assert_eq!(owner.zone(), zone);
+    }
 }
 
 #[dynflare_testkit::test]
