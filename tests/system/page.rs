@@ -16,6 +16,8 @@ mod forms;
 mod hidden_addresses;
 mod interaction;
 #[cfg(target_os = "linux")]
+mod live_forms;
+#[cfg(target_os = "linux")]
 mod port;
 #[cfg(unix)]
 mod setup;

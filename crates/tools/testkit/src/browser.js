@@ -46,6 +46,17 @@ const flags = ["--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-ru
     // Runs a script before those of each page that is loaded from now on.
     async preload({ code }) { await page.addInitScript(code); return true; },
     async follow() { await Promise.all([page.waitForEvent("load", { timeout: 120000 }), page.keyboard.press("Enter")]); return true; },
+    // The server gets each form at once, but its response arrives late.
+    async delayForms({ milliseconds }) {
+      await page.route("**/*", async (route) => {
+        const request = route.request();
+        if (!request.isNavigationRequest() || request.method() !== "POST") return route.continue();
+        const response = await route.fetch({ maxRedirects: 0 });
+        await new Promise((done) => setTimeout(done, milliseconds));
+        await route.fulfill({ response });
+      });
+      return true;
+    },
     async back() { await page.goBack(); return true; },
     async reload() { await page.reload(); return true; },
     async picture({ file }) { await page.screenshot({ path: file, fullPage: true }); return true; },

@@ -11,6 +11,7 @@ use crate::skipped::note_skipped;
 use serde_json::{Value, json};
 use std::path::Path;
 use std::process::Stdio;
+use std::time::Duration;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 
@@ -133,6 +134,11 @@ impl Browser {
     /// Presses Enter on a link or in a form, and waits until the next page is loaded.
     pub async fn follow(&mut self) {
         self.done("follow", json!({})).await;
+    }
+
+    /// Delays the response to each further form in this window, but not its effect.
+    pub async fn delay_forms(&mut self, delay: Duration) {
+        self.done("delayForms", json!({ "milliseconds": delay.as_millis() })).await;
     }
 
     /// Loads the page again.

@@ -26,6 +26,13 @@ addEventListener("DOMContentLoaded", () => {
     after.forEach((node, index) => index < before.length ? update(before[index], node) : old.append(node));
   }
 
+  // While this tab waits for the next page, a reload would cancel that request, and the result of a form would be lost.
+  // The wait also ends if the user stops it, or comes back to this page.
+  let isLeaving = false;
+  window.navigation?.addEventListener("navigate", ({ destination }) => { isLeaving = !destination.sameDocument; });
+  window.navigation?.addEventListener("navigateerror", () => { isLeaving = false; });
+  addEventListener("pageshow", () => { isLeaving = false; });
+
   let loading = false;
   let again = false;
   async function load() {
@@ -37,9 +44,12 @@ addEventListener("DOMContentLoaded", () => {
         const response = await fetch(location.href, { cache: "no-store", credentials: "same-origin" });
         if (!response.ok) throw new Error(response.status);
         const fresh = new DOMParser().parseFromString(await response.text(), "text/html");
-        // The end of the session leads to the login, and a new version needs its own style and script.
+        // The end of the session or a removal leads to another page, and a new version needs its own style and script.
         const version = (fresh.getElementById("live") ?? live).dataset.version;
-        if (response.redirected || version !== live.dataset.version) { location.reload(); break; }
+        if (response.redirected || version !== live.dataset.version) {
+          if (!isLeaving) location.reload();
+          break;
+        }
         showLocalTimes(fresh);
         showTitle(fresh.title);
         update(document.querySelector("link[rel=icon]"), fresh.querySelector("link[rel=icon]"));
