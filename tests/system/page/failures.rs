@@ -5,7 +5,7 @@ mod checks;
 mod html_form;
 mod setup;
 
-use crate::page::visitor::{activate, fill, wait_for_text};
+use crate::page::visitor::{activate, fill, send_from_another_tab, wait_for_text};
 use crate::support::configured_user::{
     ADDRESS, ConfiguredUser, HOME, NET_TOKEN, NEW_TOKEN, ORG_TOKEN,
 };
@@ -405,10 +405,7 @@ async fn an_open_page_shows_the_login_when_the_session_ends_and_returns_afterwar
     fill(browser, "password", PASSWORD).await;
     activate(browser, "Log in", "Changes and problems").await;
 
-    // This is what another tab sends.
-    let logout = "fetch('logout', { method: 'POST', \
-                  body: new URLSearchParams(new FormData(document.forms[0])) }).then(() => true)";
-    browser.evaluate(logout).await;
+    send_from_another_tab(browser, "Log out").await;
     wait_for_text(browser, "Forgot your password?").await;
 
     fill(browser, "password", PASSWORD).await;

@@ -1,6 +1,6 @@
 //! The forms of the web UI with a real browser or the system's resolver.
 
-use crate::page::visitor::{PHONE, activate, fill, inspect, wait_for_text};
+use crate::page::visitor::{PHONE, activate, fill, find_control, inspect, wait_for_text};
 use crate::support::configured_user::{ConfiguredUser, NEW_TOKEN, ORG_TOKEN, ntfy};
 use crate::support::web_ui::{PASSWORD, log_in, start_with_password};
 use dynflare_testkit::browser::Browser;
@@ -40,9 +40,7 @@ async fn a_form_shows_that_it_is_working() {
 
 /// Clicks a button twice, and waits for this text.
 async fn double_click(browser: &mut Browser, button: &str, expected: &str) {
-    let find = format!(
-        "[...document.querySelectorAll('button')].find(one => one.textContent === {button:?})"
-    );
+    let find = find_control(button);
     browser
         .evaluate(&format!(
             "window.isOld = true; [0, 15].forEach(wait => setTimeout(() => {find}.click(), wait))"

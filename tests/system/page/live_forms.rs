@@ -1,6 +1,6 @@
 //! The page of a hostname has forms, and also updates itself. Neither may disturb the other.
 
-use crate::page::visitor::{activate, fill, wait_for_text};
+use crate::page::visitor::{activate, fill, find_control, send_from_another_tab, wait_for_text};
 use crate::support::detours::home::{DetourHome, SavedToken};
 use crate::support::web_ui::PASSWORD;
 use dynflare_testkit::browser::Browser;
@@ -23,21 +23,6 @@ async fn open_hostname(browser: &mut Browser) -> DetourHome {
     activate(browser, "Log in", REMOVE).await;
     browser.wait_until("document.getElementById('live').textContent === 'Live'").await;
     home
-}
-
-/// The JavaScript expression for the button with this text.
-fn find(button: &str) -> String {
-    format!("[...document.querySelectorAll('button')].find(one => one.textContent === {button:?})")
-}
-
-/// Sends the form with this button in the background, which is what another tab would send.
-async fn send_from_another_tab(browser: &mut Browser, button: &str) {
-    let code = format!(
-        "(button => fetch(button.form.action, {{ method: 'POST', \
-         body: new URLSearchParams(new FormData(button.form, button)) }}).then(() => true))({})",
-        find(button)
-    );
-    browser.evaluate(&code).await;
 }
 
 #[dynflare_testkit::test]
@@ -72,7 +57,9 @@ async fn a_removal_whose_result_opens_in_a_new_tab_leads_to_the_remaining_hostna
     let _home = open_hostname(browser).await;
 
     // A click with the Ctrl key has the same effect.
-    browser.evaluate(&format!("{0}.formTarget = '_blank'; {0}.click()", find(REMOVE))).await;
+    browser
+        .evaluate(&format!("{0}.formTarget = '_blank'; {0}.click()", find_control(REMOVE)))
+        .await;
     wait_for_text(browser, "home.example.org").await;
 
     assert_eq!(browser.text(".confirmation").await, [""; 0]);
@@ -86,7 +73,7 @@ async fn after_a_stopped_form_the_end_of_the_session_leads_to_the_login() {
 
     browser.delay_forms(Duration::from_secs(600)).await;
     let stop = "setTimeout(() => { stop(); window.isStopped = true }, 500)";
-    browser.evaluate(&format!("{}.click(); {stop}", find(DELETE))).await;
+    browser.evaluate(&format!("{}.click(); {stop}", find_control(DELETE))).await;
     browser.wait_until("window.isStopped").await;
 
     send_from_another_tab(browser, "Log out").await;

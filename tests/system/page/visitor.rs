@@ -3,16 +3,29 @@
 use dynflare_testkit::browser::Browser;
 use serde_json::json;
 
+/// The JavaScript expression for the link or button with this text.
+pub(crate) fn find_control(text: &str) -> String {
+    format!("[...document.querySelectorAll('a, button')].find(one => one.textContent === {text:?})")
+}
+
 /// Activates the link or button with this text by keyboard, and waits until the page contains
 /// `expected`.
 pub(crate) async fn activate(browser: &mut Browser, text: &str, expected: &str) {
-    let find = format!(
-        "[...document.querySelectorAll('a, button')].find(one => one.textContent === {text:?})"
-    );
+    let find = find_control(text);
     browser.wait_until(&format!("{find} !== undefined")).await;
     browser.evaluate(&format!("{find}.focus()")).await;
     browser.follow().await;
     wait_for_text(browser, expected).await;
+}
+
+/// Sends the form with this button in the background, which is what another tab would send.
+pub(crate) async fn send_from_another_tab(browser: &mut Browser, button: &str) {
+    let code = format!(
+        "(button => fetch(button.form.action, {{ method: 'POST', \
+         body: new URLSearchParams(new FormData(button.form, button)) }}).then(() => true))({})",
+        find_control(button)
+    );
+    browser.evaluate(&code).await;
 }
 
 pub(crate) async fn wait_for_text(browser: &mut Browser, text: &str) {
