@@ -27,7 +27,7 @@ addEventListener("DOMContentLoaded", () => {
   }
 
   // While this tab waits for the next page, a reload would cancel that request, and the result of a form would be lost.
-  // The wait also ends if the user stops it, or comes back to this page.
+  // If the user stops that request, or comes back to this page later, a reload is safe again.
   let isLeaving = false;
   window.navigation?.addEventListener("navigate", ({ destination }) => { isLeaving = !destination.sameDocument; });
   window.navigation?.addEventListener("navigateerror", () => { isLeaving = false; });
