@@ -39,6 +39,18 @@ async fn a_removal_shows_its_result_although_the_live_update_notices_it_first() 
 }
 
 #[dynflare_testkit::test]
+async fn a_removal_whose_result_never_arrives_leads_to_the_remaining_hostnames() {
+    let Some(mut browser) = Browser::start() else { return };
+    let browser = &mut browser;
+    let _home = open_hostname(browser).await;
+
+    browser.delay_forms(Duration::from_secs(600)).await;
+    activate(browser, REMOVE, "home.example.org").await;
+
+    assert_eq!(browser.evaluate("location.pathname").await, "/");
+}
+
+#[dynflare_testkit::test]
 async fn a_removal_in_another_tab_leads_to_the_remaining_hostnames() {
     let Some(mut browser) = Browser::start() else { return };
     let browser = &mut browser;

@@ -26,12 +26,9 @@ addEventListener("DOMContentLoaded", () => {
     after.forEach((node, index) => index < before.length ? update(before[index], node) : old.append(node));
   }
 
-  // While this tab waits for the next page, a reload would cancel that request, and the result of a form would be lost.
-  // If the user stops that request, or comes back to this page later, a reload is safe again.
-  let isLeaving = false;
-  window.navigation?.addEventListener("navigate", ({ destination }) => { isLeaving = !destination.sameDocument; });
-  window.navigation?.addEventListener("navigateerror", () => { isLeaving = false; });
-  addEventListener("pageshow", () => { isLeaving = false; });
+  // A reload would cancel a form that was just sent, so its result gets this time to replace the page. The wait has a
+  // limit, because that result can also open in another tab, or never arrive.
+  const RESULT_TIME = 8000;
 
   let loading = false;
   let again = false;
@@ -47,7 +44,7 @@ addEventListener("DOMContentLoaded", () => {
         // The end of the session or a removal leads to another page, and a new version needs its own style and script.
         const version = (fresh.getElementById("live") ?? live).dataset.version;
         if (response.redirected || version !== live.dataset.version) {
-          if (!isLeaving) location.reload();
+          setTimeout(() => location.reload(), document.getElementById("working") ? RESULT_TIME : 0);
           break;
         }
         showLocalTimes(fresh);
